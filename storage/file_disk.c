@@ -1,3 +1,5 @@
+#define _GNU_SOURCE /* O_DIRECT, statx() */
+
 #include "storage/file_disk.h"
 
 #include <errno.h>
@@ -6,15 +8,18 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include "proto/base/logger.h"
 #include "proto/base/mem.h"
 
-#define GROW_STEP_BYTES (1u << 20)
+#define WRITE_STEP_BYTES (256u << 10)
 
 struct file_disk {
     int fd;
+    int direct_fd; /* The same file past the system's cache, for writing; -1: the file system has no such way. */
+    uint8_t *room; /* WRITE_STEP_BYTES and a sector: such writes want memory that begins with one. */
     char *path;
     dev_t device; /* Of the file that is open. */
     ino_t inode;
@@ -24,11 +29,8 @@ struct file_disk {
 static enum sg_err failed(const struct file_disk *f, const char *op)
 {
     char text[128];
-    if (strerror_r(errno, text, sizeof(text)) != 0) {
-        text[0] = '\0';
-    }
     logger_line(LOG_ERROR, NULL, "journal.failed", "file=%s op=%s error=%s", LOG_TEXT(f->path), op,
-                LOG_TEXT(text));
+                LOG_TEXT(strerror_r(errno, text, sizeof(text))));
     return SG_IO;
 }
 
@@ -37,16 +39,26 @@ static uint64_t file_size(void *impl)
     return ((const struct file_disk *)impl)->size;
 }
 
-static bool write_all(int fd, uint64_t at, struct span data)
+/* Past the cache a write and its flush take half the time. data NULL: zeros. */
+static bool write_all(const struct file_disk *f, uint64_t at, const uint8_t *data, uint64_t size)
 {
-    while (data.n > 0) {
-        ssize_t n = pwrite(fd, data.p, data.n, (off_t)at);
-        if (n < 0 && errno != EINTR) {
+    uint8_t *sectors = f->room + (DISK_SECTOR_BYTES - (uintptr_t)f->room % DISK_SECTOR_BYTES);
+    for (uint64_t done = 0; done < size;) {
+        size_t n = size - done < WRITE_STEP_BYTES ? (size_t)(size - done) : WRITE_STEP_BYTES;
+        if (data == NULL) {
+            memset(sectors, 0, n);
+        } else {
+            memcpy(sectors, data + done, n);
+        }
+        ssize_t written = f->direct_fd < 0 ? -1 : pwrite(f->direct_fd, sectors, n, (off_t)(at + done));
+        if (f->direct_fd < 0 ||
+            (written < 0 && errno == EINVAL)) { /* Larger sectors, or behind a short write. */
+            written = pwrite(f->fd, sectors, n, (off_t)(at + done));
+        }
+        if (written < 0 && errno != EINTR) {
             return false;
         }
-        size_t done = n > 0 ? (size_t)n : 0;
-        data = span_of(data.p + done, data.n - done);
-        at += done;
+        done += written > 0 ? (uint64_t)written : 0;
     }
     return true;
 }
@@ -55,14 +67,7 @@ static bool write_all(int fd, uint64_t at, struct span data)
 static enum sg_err file_grow(void *impl, uint64_t size)
 {
     struct file_disk *f = impl;
-    uint8_t *zeros = mem_zalloc(1, GROW_STEP_BYTES);
-    bool is_written = true;
-    for (uint64_t at = f->size; is_written && at < size; at += GROW_STEP_BYTES) {
-        size_t n = size - at < GROW_STEP_BYTES ? (size_t)(size - at) : GROW_STEP_BYTES;
-        is_written = write_all(f->fd, at, span_of(zeros, n));
-    }
-    mem_free(zeros);
-    if (!is_written || fsync(f->fd) != 0) {
+    if (!write_all(f, f->size, NULL, size > f->size ? size - f->size : 0) || fsync(f->fd) != 0) {
         return failed(f, "grow");
     }
     f->size = size;
@@ -91,14 +96,16 @@ static enum sg_err file_write(void *impl, uint64_t at, struct span data)
     CHECK(at % DISK_SECTOR_BYTES == 0);
     CHECK(data.n % DISK_SECTOR_BYTES == 0);
     CHECK(at + data.n <= f->size);
-    return write_all(f->fd, at, data) ? SG_OK : failed(f, "write");
+    return write_all(f, at, data.p, data.n) ? SG_OK : failed(f, "write");
 }
 
-/* The system goes on writing to a file that has no name any more, and reports success. */
+/* The system goes on writing to a file that has no name any more, and reports success. The question is not about the
+ * file's times: after such a one Linux notes the next write's time exactly, and its flush writes the inode, too. */
 static bool is_in_place(const struct file_disk *f)
 {
-    struct stat st;
-    return stat(f->path, &st) == 0 && st.st_dev == f->device && st.st_ino == f->inode;
+    struct statx st;
+    return statx(AT_FDCWD, f->path, 0, STATX_INO, &st) == 0 &&
+           makedev(st.stx_dev_major, st.stx_dev_minor) == f->device && st.stx_ino == f->inode;
 }
 
 static enum sg_err file_flush(void *impl)
@@ -118,6 +125,10 @@ static void file_close(void *impl)
 {
     struct file_disk *f = impl;
     (void)close(f->fd);
+    if (f->direct_fd >= 0) {
+        (void)close(f->direct_fd);
+    }
+    mem_free(f->room);
     mem_free(f->path);
     mem_free(f);
 }
@@ -156,10 +167,7 @@ enum sg_err file_disk_open(const char *dir, const char *name, bool read_only, st
     int fd = open(path, (read_only ? O_RDONLY : O_RDWR | O_CREAT) | O_CLOEXEC, 0600);
     enum sg_err err = fd < 0 && read_only && errno == ENOENT ? SG_NOTFOUND : SG_IO;
     if (fd < 0 || fstat(fd, &st) != 0 || (!read_only && !sync_name(dir))) {
-        if (strerror_r(errno, text, sizeof(text)) != 0) {
-            text[0] = '\0';
-        }
-        (void)snprintf(why, why_size, "%s: %s", path, text);
+        (void)snprintf(why, why_size, "%s: %s", path, strerror_r(errno, text, sizeof(text)));
         if (fd >= 0) {
             (void)close(fd);
         }
@@ -167,6 +175,8 @@ enum sg_err file_disk_open(const char *dir, const char *name, bool read_only, st
     }
     struct file_disk *f = mem_zalloc(1, sizeof(*f));
     f->fd = fd;
+    f->direct_fd = read_only ? -1 : open(path, O_WRONLY | O_DIRECT | O_CLOEXEC);
+    f->room = read_only ? NULL : mem_alloc(WRITE_STEP_BYTES + DISK_SECTOR_BYTES);
     f->path = mem_strdup(path);
     f->device = st.st_dev;
     f->inode = st.st_ino;
