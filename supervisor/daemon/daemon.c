@@ -220,15 +220,22 @@ static void on_reply(void *token, struct bytes *reply)
     server_reply(token, reply);
 }
 
+/* Over a local socket: root and the user that this runs as could read the store itself. */
+static bool owns_store(const char *who)
+{
+    char own[32];
+    if (strncmp(who, "uid/", 4) != 0) {
+        return false;
+    }
+    (void)snprintf(own, sizeof own, "uid/%u", (unsigned)geteuid());
+    return strcmp(who, "uid/0") == 0 || strcmp(who, own) == 0;
+}
+
 static void on_request(void *impl, struct server_call *call, struct span data)
 {
     struct daemon *d = impl;
     const char *who = server_caller(call);
-    char own[32];
-    /* Over a local socket: root and the user that this runs as could read the store itself. */
-    (void)snprintf(own, sizeof own, "uid/%u", (unsigned)geteuid());
-    node_request(d->node, strcmp(who, "uid/0") == 0 || strcmp(who, own) == 0 ? NULL : who,
-                 server_caller_host(call), data, on_reply, call);
+    node_request(d->node, owns_store(who) ? NULL : who, server_caller_host(call), data, on_reply, call);
 }
 
 static enum sg_err on_login(void *impl, const char *who, char *why, size_t why_size)

@@ -80,8 +80,8 @@ void workers_push(struct workers *w, struct work *work)
     if (w->waiting.n > w->idle_count && w->threads_count < w->threads_max) {
         workers_thread(&w->threads[w->threads_count++], worker_main, w);
     }
-    (void)pthread_cond_signal(&w->wake);
     (void)pthread_mutex_unlock(&w->lock);
+    (void)pthread_cond_signal(&w->wake); /* Behind the lock, or the worker wakes only to wait for that. */
 }
 
 void workers_close(struct workers *w)
