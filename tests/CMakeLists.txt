@@ -53,7 +53,7 @@ target_link_libraries(embedded PRIVATE shardgate_flags supervisor)
 foreach(source IN LISTS bench_sources)
     get_filename_component(name ${source} NAME_WE)
     add_executable(${name} ${source})
-    target_link_libraries(${name} PRIVATE shardgate_flags supervisor)
+    target_link_libraries(${name} PRIVATE shardgate_flags supervisor PkgConfig::GNUTLS m)
 endforeach()
 
 if(SHARDGATE_FAULTS)

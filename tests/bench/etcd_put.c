@@ -1,26 +1,18 @@
 /* Puts into etcd, as a yardstick: N clients, each with one request in flight.
  *
- * Speaks gRPC over cleartext HTTP/2 directly, in one thread on epoll, because
+ * Speaks gRPC over HTTP/2 directly, in one thread on epoll, because
  * the yardstick must not be shortened: the JSON gateway is one more hop inside
  * etcd, and a heavy client takes processor time from it. With --puts M > 1 a
  * request is a transaction of M puts. Prints one JSON object. */
-#include <arpa/inet.h>
-#include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <stdbool.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/epoll.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 #include "proto/base/bytes.h"
 #include "proto/base/mem.h"
+#include "tests/bench/arrivals.h"
 #include "tests/bench/latency.h"
+#include "tests/bench/line.h"
 
 #define ENDPOINTS_MAX 16
 #define CONNECTIONS_DEFAULT_MAX 64
@@ -51,18 +43,20 @@ struct options {
     size_t size;
     double seconds;
     uint64_t count;
+    const char *identity; /* As line_open() takes it. */
+    struct arrivals arrivals;
 };
 
 struct client {
     struct client *next; /* Of its connection. */
     uint32_t stream;     /* 0: not asking. */
     bool answered;       /* A response message came. */
-    uint64_t start_us;
+    uint64_t start_us;   /* UINT64_MAX: it asks no more. */
     uint64_t key;
 };
 
 struct connection {
-    int fd;
+    struct line line;
     struct bytes in, out;
     size_t out_sent;
     bool wants_write;
@@ -81,6 +75,7 @@ struct bench {
     int epoll;
     bool measuring, stopping;
     uint64_t started, done, failed;
+    uint64_t salt; /* Of this run's keys. */
     unsigned active;
 };
 
@@ -171,7 +166,8 @@ static void build_message(struct bench *b, const struct client *c)
     struct span value = span_of(b->value, b->options.size);
     bytes_clear(&b->message);
     for (unsigned i = 0; i < b->options.puts; i++) {
-        int n = snprintf(key, sizeof(key), "bench-%016" PRIx64 "-%02x", c->key, i);
+        int n = snprintf(key, sizeof(key), "%016" PRIx64 "%016" PRIx64,
+                         scrambled(c->key * PUTS_MAX + i + b->salt), b->salt);
         struct span k = span_of(key, (size_t)n);
         size_t put_size = 2 + k.n + 1 + varint_size(value.n) + value.n;
         if (b->options.puts > 1) {
@@ -214,6 +210,12 @@ static void request(struct bench *b, struct connection *conn, struct client *c)
     static const char *const paths[2] = {"/etcdserverpb.KV/Put", "/etcdserverpb.KV/Txn"};
     if (is_over(b)) {
         b->active--;
+        c->start_us = UINT64_MAX;
+        return;
+    }
+    if (b->options.arrivals.rate == 0) {
+        c->start_us = clock_us();
+    } else if (!arrivals_take(&b->options.arrivals, clock_us(), &c->start_us)) {
         return;
     }
     c->key += b->options.clients;
@@ -221,7 +223,6 @@ static void request(struct bench *b, struct connection *conn, struct client *c)
     b->started += b->options.puts;
     c->stream = conn->next_stream;
     c->answered = false;
-    c->start_us = clock_us();
     conn->next_stream += 2;
     put_headers(&conn->out, c->stream, paths[b->options.puts > 1]);
     put_data(conn, c->stream, span_bytes(&b->message));
@@ -234,8 +235,8 @@ static void request_idle(struct bench *b, struct connection *conn)
     for (struct client *c = conn->clients; c != NULL; c = c->next) {
         if (c->stream == 0 && c->start_us != UINT64_MAX && conn->window >= size) {
             request(b, conn, c);
-            if (c->stream == 0) {
-                c->start_us = UINT64_MAX; /* Over. */
+            if (c->stream == 0 && c->start_us != UINT64_MAX) {
+                return; /* Nothing is due. */
             }
         }
     }
@@ -306,7 +307,7 @@ static void parse_frames(struct bench *b, struct connection *conn)
 static void conn_write(struct bench *b, struct connection *conn)
 {
     while (conn->out_sent < conn->out.n) {
-        ssize_t n = send(conn->fd, conn->out.p + conn->out_sent, conn->out.n - conn->out_sent, MSG_NOSIGNAL);
+        ssize_t n = line_send(&conn->line, conn->out.p + conn->out_sent, conn->out.n - conn->out_sent);
         if (n < 0 && errno == EAGAIN) {
             break;
         }
@@ -323,7 +324,7 @@ static void conn_write(struct bench *b, struct connection *conn)
     if (wants_write != conn->wants_write) {
         struct epoll_event event = {.events = EPOLLIN | (wants_write ? EPOLLOUT : 0), .data.ptr = conn};
         conn->wants_write = wants_write;
-        if (epoll_ctl(b->epoll, EPOLL_CTL_MOD, conn->fd, &event) != 0) {
+        if (epoll_ctl(b->epoll, EPOLL_CTL_MOD, conn->line.fd, &event) != 0) {
             die("epoll_ctl");
         }
     }
@@ -332,7 +333,7 @@ static void conn_write(struct bench *b, struct connection *conn)
 static void conn_read(struct bench *b, struct connection *conn)
 {
     uint8_t *p = bytes_extend(&conn->in, READ_SIZE);
-    ssize_t n = recv(conn->fd, p, READ_SIZE, 0);
+    ssize_t n = line_recv(&conn->line, p, READ_SIZE);
     conn->in.n -= READ_SIZE;
     if (n == 0 || (n < 0 && errno != EAGAIN)) {
         die("the server closed a connection");
@@ -345,26 +346,6 @@ static void conn_read(struct bench *b, struct connection *conn)
 
 /* --- The run --------------------------------------------------------------- */
 
-static int dial(const char *endpoint)
-{
-    struct sockaddr_in to = {.sin_family = AF_INET};
-    const char *colon = strrchr(endpoint, ':');
-    char host[64];
-    int one = 1;
-    if (colon == NULL) {
-        return -1;
-    }
-    (void)snprintf(host, sizeof(host), "%.*s", (int)(colon - endpoint), endpoint);
-    to.sin_port = htons((uint16_t)strtoul(colon + 1, NULL, 10));
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (fd < 0 || inet_pton(AF_INET, host, &to.sin_addr) != 1 ||
-        connect(fd, (const struct sockaddr *)&to, sizeof(to)) != 0) {
-        die(endpoint);
-    }
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-    return fd;
-}
-
 static void connect_all(struct bench *b)
 {
     const struct options *o = &b->options;
@@ -374,11 +355,13 @@ static void connect_all(struct bench *b)
     for (unsigned i = 0; i < o->connections; i++) {
         struct connection *conn = &b->connections[i];
         struct epoll_event event = {.events = EPOLLIN, .data.ptr = conn};
-        conn->fd = dial(o->endpoints[i % o->endpoints_count]);
+        if (!line_open(&conn->line, o->endpoints[i % o->endpoints_count], o->identity)) {
+            die(o->endpoints[i % o->endpoints_count]);
+        }
         conn->next_stream = 1;
         conn->window = WINDOW_DEFAULT;
         put_preface(&conn->out);
-        if (epoll_ctl(b->epoll, EPOLL_CTL_ADD, conn->fd, &event) != 0) {
+        if (epoll_ctl(b->epoll, EPOLL_CTL_ADD, conn->line.fd, &event) != 0) {
             die("epoll_ctl");
         }
     }
@@ -394,7 +377,7 @@ static void connect_all(struct bench *b)
 static void serve(struct bench *b)
 {
     struct epoll_event events[64];
-    int n = epoll_wait(b->epoll, events, 64, 5);
+    int n = epoll_wait(b->epoll, events, 64, 1);
     for (int i = 0; i < n; i++) {
         struct connection *conn = events[i].data.ptr;
         if ((events[i].events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) {
@@ -402,6 +385,10 @@ static void serve(struct bench *b)
         }
         request_idle(b, conn);
         conn_write(b, conn);
+    }
+    for (unsigned i = 0; b->options.arrivals.rate > 0 && i < b->options.connections; i++) {
+        request_idle(b, &b->connections[i]);
+        conn_write(b, &b->connections[i]);
     }
 }
 
@@ -479,6 +466,12 @@ static bool parse_option(struct options *o, int option, char *value)
         o->count = strtoull(value, NULL, 10);
         o->warmup_ms = 0;
         return o->count > 0;
+    case 'i':
+        o->identity = value;
+        return true;
+    case 'r':
+        o->arrivals.rate = strtod(value, NULL);
+        return o->arrivals.rate > 0;
     case 'w':
         o->warmup_ms = (unsigned)strtoul(value, NULL, 10);
         return true;
@@ -498,6 +491,8 @@ static bool parse(struct options *o, int argc, char **argv)
         {"seconds", required_argument, NULL, 't'},
         {"count", required_argument, NULL, 'k'},
         {"warmup-ms", required_argument, NULL, 'w'},
+        {"identity", required_argument, NULL, 'i'},
+        {"rate", required_argument, NULL, 'r'},
         {NULL, 0, NULL, 0},
     };
     int option = 0;
@@ -516,18 +511,20 @@ int main(int argc, char **argv)
 {
     static struct bench b = {.options = {.clients = 1, .puts = 1, .size = 128, .seconds = 5}};
     if (!parse(&b.options, argc, argv)) {
-        (void)fprintf(
-            stderr, "usage: etcd_put --endpoints HOST:PORT[,HOST:PORT...] [--clients N] [--connections N]\n"
-                    "                [--puts M] [--size BYTES] [--seconds T | --count K] [--warmup-ms MS]\n");
+        (void)fprintf(stderr,
+                      "usage: etcd_put --endpoints HOST:PORT[,HOST:PORT...] [--clients N] [--connections N]\n"
+                      "                [--puts M] [--size BYTES] [--seconds T | --count K] [--warmup-ms MS]\n"
+                      "                [--rate REQUESTS_A_SECOND] [--identity DIR]\n");
         return 2;
     }
     b.value = mem_alloc(b.options.size);
     memset(b.value, 'v', b.options.size);
+    b.salt = scrambled(clock_us());
     connect_all(&b);
     double seconds = run(&b);
     print_result(&b, seconds);
     for (unsigned i = 0; i < b.options.connections; i++) {
-        (void)close(b.connections[i].fd);
+        line_close(&b.connections[i].line);
         bytes_release(&b.connections[i].in);
         bytes_release(&b.connections[i].out);
     }

@@ -17,6 +17,7 @@
 #include "proto/base/mem.h"
 #include "supervisor/client/connection.h"
 #include "supervisor/net/tls.h"
+#include "tests/bench/arrivals.h"
 #include "tests/bench/latency.h"
 
 #define ADDRESSES_MAX 16
@@ -37,6 +38,8 @@ struct options {
     uint64_t count;
     unsigned warmup_ms, timeout_ms;
     uint32_t rdfi;
+    uint64_t salt; /* Of ids in no order, 32 digits each; 0: ids ascend for each client. */
+    struct arrivals arrivals;
 };
 
 struct bench;
@@ -67,6 +70,7 @@ struct bench {
     pthread_mutex_t lock; /* Of what follows. */
     pthread_cond_t changed;
     struct client *waiting; /* To repeat their request. */
+    struct client *idle;    /* For the next arrivals. */
     unsigned active;
     char reason[256]; /* Of the first rejection or failure. */
 };
@@ -82,14 +86,23 @@ static void note_reason(struct bench *b, struct span reason)
 
 /* --- Requests -------------------------------------------------------------- */
 
+static int write_id(const struct client *c, unsigned i)
+{
+    const struct options *o = &c->bench->options;
+    uint64_t number = (c->sequence * o->clients + c->number) * o->transfers + i;
+    return o->salt != 0 ? snprintf(c->ids[i], sizeof(c->ids[i]), "%016" PRIx64 "%016" PRIx64,
+                                   scrambled(number + o->salt), scrambled(number - o->salt))
+                        : snprintf(c->ids[i], sizeof(c->ids[i]), "%s-%u-%" PRIu64 "-%u", o->prefix, c->number,
+                                   c->sequence, i);
+}
+
 static void build_request(struct client *c)
 {
     const struct options *o = &c->bench->options;
     struct aba shard = o->shards[(c->number + c->sequence * o->clients) % o->shards_count];
     for (unsigned i = 0; i < o->transfers; i++) {
         struct transfer *t = &c->transfers[i];
-        int n = snprintf(c->ids[i], sizeof(c->ids[i]), "%s-%u-%" PRIu64 "-%u", o->prefix, c->number,
-                         c->sequence, i);
+        int n = write_id(c, i);
         CHECK(n > 0);
         /* Each receiver is another one: else every payment is told to be perhaps a duplicate. */
         size_t account_at = n > ACCOUNT_SIZE_MAX ? (size_t)n - ACCOUNT_SIZE_MAX : 0;
@@ -158,6 +171,22 @@ static void client_waits(struct client *c)
     (void)pthread_mutex_unlock(&b->lock);
 }
 
+/* In a closed loop at once; else at the next arrival. */
+static void client_goes_on(struct client *c)
+{
+    struct bench *b = c->bench;
+    if (b->options.arrivals.rate > 0) {
+        (void)pthread_mutex_lock(&b->lock);
+        c->next_waiting = b->idle;
+        b->idle = c;
+        (void)pthread_mutex_unlock(&b->lock);
+    } else if (next_request(c)) {
+        send_request(c);
+    } else {
+        client_ends(b);
+    }
+}
+
 static void count_results(struct bench *b, const struct reply *reply)
 {
     uint64_t counts[OUTCOMES] = {0};
@@ -204,11 +233,7 @@ static void on_done(struct connection_call *call, enum sg_err err, struct span d
         count_results(b, &reply);
         count_time(c);
     }
-    if (next_request(c)) {
-        send_request(c);
-    } else {
-        client_ends(b);
-    }
+    client_goes_on(c);
 }
 
 /* --- The run --------------------------------------------------------------- */
@@ -296,7 +321,24 @@ static void clients_start(struct bench *b)
         c->connection = i % connections;
         c->transfers = mem_zalloc(o->transfers, sizeof(*c->transfers));
         c->ids = mem_zalloc(o->transfers, sizeof(*c->ids));
+        client_goes_on(c);
+    }
+}
+
+/* Idle clients take the arrivals that are due. Only this thread takes from the list. */
+static void clients_arrive(struct bench *b)
+{
+    for (uint64_t at_us = 0;;) {
+        (void)pthread_mutex_lock(&b->lock);
+        struct client *c = b->idle;
+        bool is_due = c != NULL && (b->stopping || arrivals_take(&b->options.arrivals, clock_us(), &at_us));
+        b->idle = is_due ? c->next_waiting : c;
+        (void)pthread_mutex_unlock(&b->lock);
+        if (!is_due) {
+            return;
+        }
         if (next_request(c)) {
+            c->start_us = at_us;
             send_request(c);
         } else {
             client_ends(b);
@@ -344,7 +386,8 @@ static double run(struct bench *b)
             end_us = now;
             b->stopping = true;
         }
-        wait_ms(b, PAUSE_MS);
+        clients_arrive(b);
+        wait_ms(b, b->options.arrivals.rate > 0 ? 1 : PAUSE_MS);
     }
     return (double)((end_us == UINT64_MAX ? clock_us() : end_us) - measure_us) / 1e6;
 }
@@ -405,7 +448,8 @@ static int usage(const char *why)
         "load: %s\n"
         "usage: load --connect ADDR[,ADDR...] --shards ABA[,ABA...] [--originator NAME] [--rdfi ABA]\n"
         "            [--clients N] [--connections N] [--transfers M] [--seconds T | --count K]\n"
-        "            [--warmup-ms MS] [--timeout-ms MS] [--prefix TEXT] [--identity DIR]\n",
+        "            [--warmup-ms MS] [--timeout-ms MS] [--prefix TEXT] [--identity DIR]\n"
+        "            [--random-ids] [--rate REQUESTS_A_SECOND]\n",
         why);
     return 2;
 }
@@ -471,6 +515,12 @@ static bool parse_option(struct options *o, int option, char *value)
     case 'w':
         o->warmup_ms = (unsigned)strtoul(value, NULL, 10);
         return true;
+    case 'd':
+        o->salt = scrambled(clock_us());
+        return true;
+    case 'e':
+        o->arrivals.rate = strtod(value, NULL);
+        return o->arrivals.rate > 0;
     case 'x':
         o->timeout_ms = (unsigned)strtoul(value, NULL, 10);
         return o->timeout_ms > 0;
@@ -488,7 +538,8 @@ static bool parse(struct options *o, int argc, char **argv)
         {"clients", required_argument, NULL, 'c'},    {"connections", required_argument, NULL, 'n'},
         {"transfers", required_argument, NULL, 'm'},  {"seconds", required_argument, NULL, 't'},
         {"count", required_argument, NULL, 'k'},      {"warmup-ms", required_argument, NULL, 'w'},
-        {"timeout-ms", required_argument, NULL, 'x'}, {NULL, 0, NULL, 0},
+        {"timeout-ms", required_argument, NULL, 'x'}, {"random-ids", no_argument, NULL, 'd'},
+        {"rate", required_argument, NULL, 'e'},       {NULL, 0, NULL, 0},
     };
     int option = 0;
     while ((option = getopt_long(argc, argv, "", names, NULL)) != -1) {
