@@ -20,12 +20,20 @@ static enum sg_err machine_apply(void *impl, struct rows *rows, uint64_t index, 
     enum command_kind kind = command_kind_ahead(command);
     if (kind == COMMAND_SEAL || kind == COMMAND_SEAL_STEP || kind == COMMAND_REKEY ||
         kind == COMMAND_EXPIRE) {
-        atomic_store(&s->sealed, true);
+        s->sealed_index = index;
     } else if (kind == COMMAND_UPLOADED || kind == COMMAND_RESOLVE || kind == COMMAND_ABANDONED ||
                kind == COMMAND_HOLD) { /* The last three may end a hold. */
-        atomic_store(&s->ended, true);
+        s->ended_index = index;
     }
     return state_apply(rows, index, term, command, result);
+}
+
+/* The writer runs ahead of what readers of the rows see: an entry is news until they see it. */
+static bool has_news(uint64_t *news_index, uint64_t applied_index)
+{
+    bool has = *news_index != 0;
+    *news_index = *news_index <= applied_index ? 0 : *news_index;
+    return has;
 }
 
 /* The duties learn from the answers to commands: while this replica leads,
@@ -35,10 +43,10 @@ static void machine_applied(void *impl, uint64_t index)
     struct shard *s = impl;
     submitter_applied(&s->duties.submitter, index);
     duties_applied(&s->duties);
-    if (!s->stopped && atomic_exchange(&s->sealed, false)) {
+    if (!s->stopped && has_news(&s->sealed_index, index)) {
         keeper_look(s->keeper);
     }
-    if (!s->stopped && atomic_exchange(&s->ended, false)) {
+    if (!s->stopped && has_news(&s->ended_index, index)) {
         auditor_look(s->auditor);
     }
 }

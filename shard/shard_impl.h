@@ -2,8 +2,6 @@
 #ifndef SHARD_SHARD_IMPL_H
 #define SHARD_SHARD_IMPL_H
 
-#include <stdatomic.h>
-
 #include "shard/auditor.h"
 #include "shard/duties.h"
 #include "shard/keeper.h"
@@ -16,8 +14,9 @@ struct shard {
     struct duties duties;
     struct keeper *keeper;
     struct auditor *auditor;
-    _Atomic bool sealed; /* Or encrypted anew or removed, since the keeper was told; set by the writer. */
-    _Atomic bool ended;  /* A file may have, since the auditor was told. */
+    /* The writer's, but in machine_ops.applied(). The newest entry that sealed, encrypted anew or removed a file, for the
+     * keeper; and that may have ended one, for the auditor. 0: they have seen it. */
+    uint64_t sealed_index, ended_index;
     struct shard_command *refused; /* Not proposed: done() is due. */
     struct shard_command **refused_tail;
     struct task answer;

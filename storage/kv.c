@@ -323,27 +323,29 @@ enum sg_err kv_next(struct kv_cursor *c)
         c->ended = true;
         return c->failed;
     }
-    if (!c->started) {
-        start_at(c);
-    } else if (!step_at(c)) {
-        return SG_NOTFOUND;
-    }
-    struct span found = SPAN_NONE;
     struct span stored = SPAN_NONE;
-    enum sg_err err =
-        c->kv->ops->seek(c->kv->impl, c->txn, c->table, span_bytes(&c->at), c->backwards, &found, &stored);
-    if (err != SG_OK) {
-        c->ended = err == SG_CORRUPT;
-        return read_result(c->kv, c->table, span_bytes(&c->at), err);
+    while (stored.p == NULL) {
+        struct span found = SPAN_NONE;
+        if (!c->started) {
+            start_at(c);
+        } else if (!step_at(c)) {
+            return SG_NOTFOUND;
+        }
+        enum sg_err err = c->kv->ops->seek(c->kv->impl, c->txn, c->table, span_bytes(&c->at), c->backwards,
+                                           &found, &stored);
+        if (err != SG_OK) {
+            c->ended = err == SG_CORRUPT;
+            return read_result(c->kv, c->table, span_bytes(&c->at), err);
+        }
+        if (!has_prefix(found, span_bytes(&c->prefix))) {
+            return SG_NOTFOUND;
+        }
+        c->started = true;
+        bytes_set(&c->key_copy, found);
     }
-    if (!has_prefix(found, span_bytes(&c->prefix))) {
-        return SG_NOTFOUND;
-    }
-    c->started = true;
-    bytes_set(&c->key_copy, found);
     c->key = span_bytes(&c->key_copy);
     struct span value = SPAN_NONE;
-    err = unseal(c->kv, c->table, c->key, stored, &value);
+    enum sg_err err = unseal(c->kv, c->table, c->key, stored, &value);
     if (err == SG_OK) {
         bytes_set(&c->value_copy, value);
         c->value = span_bytes(&c->value_copy);

@@ -56,7 +56,8 @@ struct kv_ops {
      * also when its key rotted, so that no search finds it. */
     MUST_USE enum sg_err (*del)(void *impl, struct kv_txn *txn, enum kv_table table, struct span key);
     /* The first pair with a key >= key (or, backwards, the last with a key <=
-     * key). SG_NOTFOUND when there is none. */
+     * key). SG_NOTFOUND when there is none. A value of SPAN_NONE says that this key was deleted, and the
+     * caller goes on behind it: he knows where his interest ends. */
     MUST_USE enum sg_err (*seek)(void *impl, struct kv_txn *txn, enum kv_table table, struct span key,
                                  bool backwards, struct span *found, struct span *value);
     /* Bytes free for new data on the device that holds the store. */

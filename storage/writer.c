@@ -1,100 +1,31 @@
-#include "storage/writer.h"
-
+/* The store's side of the writer: jobs run on one worker, and another one commits what they have changed.
+ *
+ * Why jobs may run while a commit is under way:
+ * - They run in a view of the store (over_kv.h) that has the changes of all jobs before them, committed or not. So each
+ *   job finds what it would find in one long transaction.
+ * - Commits are made one after the other, each of all jobs up to some point. So a crash takes a tail of jobs, as it does
+ *   when there is one worker.
+ * - The loop changes the view, and calls done(), only while no job runs. So a job's callbacks need no lock. */
 #include <stddef.h>
 
 #include "proto/base/fault.h"
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
 #include "storage/replay.h"
+#include "storage/writer_impl.h"
 
-struct job_queue {
-    struct writer_job *head;
-    struct writer_job *tail;
-    size_t count;
-    size_t size_bytes;
-};
-
-/* What stands before the store when there is a journal: jobs are submitted here, and pass on to
- * `waiting` when the journal has them. */
-struct recorder {
-    struct journal *_Atomic journal; /* NULL: there is none. Others may look at it. */
-    struct job_queue waiting;
-    struct job_queue batch; /* Its records are written, or wait for room. */
-    struct journal_batch records;
-    uint64_t number; /* Of the last record, */
-    uint64_t taken;  /* and of the last one whose job the store has run. */
-    bool is_busy;
-    bool is_full; /* The batch waits for the store to commit. */
-    enum sg_err result;
-    struct work work;
-    uint64_t started_ms;
-    uint64_t writes, write_ms_total; /* For writer_stats(). */
-    struct meter times;              /* The worker's to write. */
-    struct writer_job begin;         /* Tells the store of */
-    struct journal *next;            /* the journal that it will have then; else NULL. */
-};
-
-struct writer {
-    struct loop *loop;
-    struct kv *kv;
-    void (*on_failure)(void *impl, enum sg_err err);
-    void *impl;
-    struct job_queue waiting;
-    struct job_queue batch; /* At work, or its done() calls are under way. */
-    struct job_queue open;  /* Ran in txn, which is not committed yet: all lazy. */
-    struct kv_txn *txn;     /* The worker's. Open between two batches while `open` is not empty. */
-    struct recorder rec;
-    size_t pressing_count; /* Of `waiting`: somebody waits for more than the journal. */
-    bool is_busy;
-    bool is_failed;
-    bool failure_is_told;
-    bool must_commit;  /* Lazy jobs have waited long enough. */
-    bool flush_now;    /* must_commit as the batch at work was started with. */
-    bool is_committed; /* By the batch at work. */
-    struct task start; /* Armed: something waits and nothing is at work. */
-    struct task lazy;  /* Armed: the open transaction is committed at the latest then. */
-    struct task early; /* Posted by the worker before it commits: tell what ran. */
-    struct work work;
-    enum sg_err result;
-    uint64_t started_ms;
-    struct writer_stats stats;
-    struct meter jobs, commits; /* The worker's to write. */
-};
-
-static void queue_push(struct job_queue *q, struct writer_job *job)
-{
-    job->next = NULL;
-    if (q->tail == NULL) {
-        q->head = job;
-    } else {
-        q->tail->next = job;
-    }
-    q->tail = job;
-    q->count++;
-    q->size_bytes += job->size_bytes;
-}
-
-static struct writer_job *queue_pop(struct job_queue *q)
-{
-    struct writer_job *job = q->head;
-    q->head = job->next;
-    if (q->head == NULL) {
-        q->tail = NULL;
-    }
-    q->count--;
-    q->size_bytes -= job->size_bytes;
-    return job;
-}
+/* --- On the store's worker ------------------------------------------------------------------ */
 
 /* Run all but the jobs known to meet damage. *bad is the one that failed. */
-static enum sg_err run_jobs(struct writer *w, const struct job_queue *q, struct writer_job **bad)
+static enum sg_err run_jobs(struct writer *w, const struct job_queue *q, struct kv *kv,
+                            struct writer_job **bad)
 {
     struct stamp from = loop_stamp(w->loop);
     for (struct writer_job *job = q->head; job != NULL; job = job->next) {
         if (job->err != SG_OK) {
             continue;
         }
-        enum sg_err err = job->run(job, w->kv, w->txn);
+        enum sg_err err = job->run(job, kv, w->txn);
         from = meter_lap(&w->jobs, from, loop_stamp(w->loop));
         if (err != SG_OK) {
             *bad = job;
@@ -104,149 +35,208 @@ static enum sg_err run_jobs(struct writer *w, const struct job_queue *q, struct 
     return SG_OK;
 }
 
-static void abandon(struct writer *w)
+/* The batch, behind the open jobs. again: nothing is left of what these wrote. When a job meets damage or a record of a
+ * later program, what it wrote must not stay: everything that is not being committed runs again without it. */
+static enum sg_err run_batch(struct writer *w, bool again)
 {
-    kv_abort(w->kv, w->txn);
-    w->txn = NULL;
-}
-
-/* The batch in the open transaction, or in a new one. When a job meets damage
- * or a record of a later program,
- * what it wrote must not stay: everything runs again without it. */
-static enum sg_err run_batch(struct writer *w)
-{
-    bool again = false;
-    for (;;) {
+    struct kv *kv = w->is_direct ? w->kv : &w->view;
+    for (;; again = true) {
         struct writer_job *bad = NULL;
-        enum sg_err err = w->txn != NULL ? SG_OK : kv_begin(w->kv, true, &w->txn);
+        enum sg_err err = w->txn != NULL ? SG_OK : kv_begin(kv, w->is_direct, &w->txn);
         if (err != SG_OK) {
             w->txn = NULL;
-            return err;
+            return again && err == SG_BUSY ? SG_IO : err;
         }
-        if (again) {
-            err = run_jobs(w, &w->open, &bad);
-        }
-        if (err == SG_OK) {
-            err = run_jobs(w, &w->batch, &bad);
+        err = again ? run_jobs(w, &w->open, kv, &bad) : SG_OK;
+        err = err == SG_OK ? run_jobs(w, &w->batch, kv, &bad) : err;
+        if (err != SG_OK || !w->is_direct) {
+            kv_abort(kv, w->txn);
+            w->txn = NULL;
         }
         if (err == SG_OK) {
             return SG_OK;
         }
-        abandon(w);
         if ((err != SG_CORRUPT && err != SG_UNSUPPORTED) || bad->is_kept) {
-            return err; /* What was told of can't be left out. */
+            return err == SG_BUSY ? SG_IO : err; /* What was told of can't be left out. */
         }
         bad->err = err;
-        again = true;
+        over_kv_undo(&w->view);
     }
 }
 
-/* Does anybody wait for the flush? */
-static bool wants_flush(const struct writer *w)
+/* The number of the last record that the store has goes with it (replay.h). txn is gone afterwards. */
+static enum sg_err commit(struct writer *w, struct kv_txn *txn, uint64_t taken)
 {
-    bool wants = w->flush_now;
-    for (const struct writer_job *job = w->batch.head; job != NULL && !wants; job = job->next) {
-        wants = !job->lazy && !job->is_kept;
-    }
-    return wants;
-}
-
-static bool wants_early(const struct writer *w)
-{
-    for (const struct writer_job *job = w->batch.head; job != NULL; job = job->next) {
-        if (job->ran != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static enum sg_err write_batch(struct writer *w)
-{
-    enum sg_err err = run_batch(w);
-    if (err != SG_OK || !wants_flush(w)) {
+    const struct journal *journal = w->rec.journal;
+    enum sg_err err = journal == NULL ? SG_OK : replay_note(w->kv, txn, journal_epoch(journal), taken);
+    if (err != SG_OK) {
+        kv_abort(w->kv, txn);
         return err;
     }
-    if (w->rec.journal != NULL) {
-        err = replay_note(w->kv, w->txn, journal_epoch(w->rec.journal), w->rec.taken);
-        if (err != SG_OK) {
-            abandon(w);
-            return err;
-        }
-    }
-    if (wants_early(w)) {
-        loop_post(w->loop, &w->early);
-    }
     FAULT_POINT("writer.before_commit");
-    struct stamp from = loop_stamp(w->loop);
-    err = kv_commit(w->kv, w->txn);
-    (void)meter_lap(&w->commits, from, loop_stamp(w->loop));
+    err = kv_commit(w->kv, txn);
     FAULT_POINT("writer.committed");
-    w->txn = NULL;
-    w->is_committed = true;
     return err;
 }
 
-static void on_worker(struct work *work)
+static void store_run(struct work *work)
 {
-    struct writer *w = CONTAINER_OF(work, struct writer, work);
-    w->result = write_batch(w);
-    if (w->result != SG_OK) {
+    struct writer *w = CONTAINER_OF(work, struct writer, store.work);
+    enum sg_err err = run_batch(w, w->is_direct && w->rec.journal != NULL);
+    if (err == SG_OK && w->is_direct && w->flush_now) {
+        struct stamp from = loop_stamp(w->loop);
+        loop_post(w->loop, &w->early);
+        err = commit(w, w->txn, w->taken);
+        w->txn = NULL;
+        (void)meter_lap(&w->commits, from, loop_stamp(w->loop));
+    }
+    w->store.result = err;
+    if (err != SG_OK && err != SG_BUSY) {
         kv_fail(w->kv);
     }
 }
 
-static void count_batch(struct writer *w)
+/* --- On the commit's worker ------------------------------------------------------------------- */
+
+static void commit_run(struct work *work)
 {
-    uint64_t flush_us = (loop_now_ms(w->loop) - w->started_ms) * 1000;
-    w->stats.batches++;
-    w->stats.jobs += w->open.count + w->batch.count;
-    w->stats.bytes += w->open.size_bytes + w->batch.size_bytes;
-    w->stats.flush_us_total += flush_us;
-    if (flush_us > w->stats.flush_us_max) {
-        w->stats.flush_us_max = flush_us;
+    struct writer *w = CONTAINER_OF(work, struct writer, commit.work);
+    struct stamp from = loop_stamp(w->loop);
+    struct kv_txn *txn = NULL;
+    enum sg_err err = kv_begin(w->kv, true, &txn);
+    if (err == SG_OK) {
+        err = memtable_write(w->frozen, w->kv, txn);
+        if (err == SG_OK) {
+            err = commit(w, txn, w->frozen_taken);
+        } else {
+            kv_abort(w->kv, txn);
+        }
+    }
+    (void)meter_lap(&w->commits, from, loop_stamp(w->loop));
+    w->commit.result = err;
+    if (err != SG_OK) {
+        kv_fail(w->kv);
     }
 }
 
-/* Is there something for the store that does not wait for company? */
+/* --- What is due ------------------------------------------------------------------------------ */
+
+/* A commit that takes long is made seldom: most of its cost are pages that the next one would write again. */
+static uint64_t late_ms(const struct writer *w)
+{
+    uint64_t ms = w->commit_ms * WRITER_LATE_FACTOR;
+    return ms < WRITER_LATE_MS ? WRITER_LATE_MS : ms < WRITER_LATE_MAX_MS ? ms : WRITER_LATE_MAX_MS;
+}
+
+/* Not while jobs run. */
+static bool is_memtable_full(const struct writer *w)
+{
+    return over_kv_size_bytes(&w->view) > MEMTABLE_MAX_BYTES || w->open.size_bytes > MEMTABLE_MAX_BYTES;
+}
+
+static bool is_commit_due(const struct writer *w)
+{
+    return w->rec.journal != NULL && !w->store.is_busy && !w->commit.is_busy && w->frozen == NULL &&
+           w->open.count > 0 &&
+           (w->open_is_wanted || (w->must_commit && w->waiting.count == 0) || is_memtable_full(w));
+}
+
 static bool is_store_due(const struct writer *w)
 {
-    if (w->rec.journal == NULL) {
-        return w->waiting.count > 0 || w->must_commit;
+    if (w->store.is_busy || w->again.armed) {
+        return false;
     }
-    return w->pressing_count > 0 || (w->must_commit && (w->waiting.count > 0 || w->open.count > 0));
+    if (w->rec.journal == NULL) {
+        return w->waiting.count > 0 || (w->must_commit && w->open.count > 0);
+    }
+    bool is_wanted = w->pressing_count > 0 || w->waiting.size_bytes > WRITER_WAITING_BYTES ||
+                     (w->must_commit && w->waiting.count > 0);
+    return is_wanted && !is_memtable_full(w);
 }
 
-static bool is_journal_due(const struct writer *w)
+static bool is_end_due(const struct writer *w)
 {
-    return w->rec.waiting.count > 0 && w->rec.batch.count == 0;
+    return !w->store.is_busy && (w->committed.count > 0 || (w->frozen != NULL && !w->commit.is_busy));
 }
 
-static void start_later(struct writer *w)
+void writer_look(struct writer *w)
 {
-    if (!w->is_failed && ((!w->is_busy && is_store_due(w)) || is_journal_due(w))) {
+    bool has_journal = w->rec.journal != NULL;
+    if (w->is_failed) {
+        return;
+    }
+    if ((w->open.count > 0 || (has_journal && w->waiting.count > 0)) && !w->late.armed) {
+        loop_after(w->loop, &w->late, has_journal ? late_ms(w) : WRITER_LAZY_MS);
+    }
+    if (recorder_is_due(w) || is_end_due(w) || is_commit_due(w) || is_store_due(w)) {
         loop_defer(w->loop, &w->start);
     }
 }
 
-/* What the store has not committed waits for company, for so long at most. */
-static void commit_later(struct writer *w)
+static void on_late(struct task *task)
 {
-    bool has_journal = w->rec.journal != NULL;
-    if ((w->open.count > 0 || (has_journal && w->waiting.count > 0)) && !w->lazy.armed) {
-        loop_after(w->loop, &w->lazy, has_journal ? WRITER_LATE_MS : WRITER_LAZY_MS);
-    }
-    if (has_journal && w->open.size_bytes + w->waiting.size_bytes > WRITER_LATE_BYTES) {
-        w->must_commit = true;
+    struct writer *w = CONTAINER_OF(task, struct writer, late);
+    w->must_commit = true;
+    if (is_commit_due(w) || is_store_due(w)) {
+        loop_defer(w->loop, &w->start);
     }
 }
 
-/* Told once, when no worker is at a job any more: their memory is the owners' then. */
-static void fail(struct writer *w, enum sg_err err)
+static void on_again(struct task *task)
+{
+    writer_look(CONTAINER_OF(task, struct writer, again));
+}
+
+/* --- Starting ----------------------------------------------------------------------------------- */
+
+static bool fits(const struct job_queue *batch, const struct writer_job *job)
+{
+    return batch->count == 0 || /* One job is never too large to be written at all. */
+           (batch->count < WRITER_BATCH_JOBS_MAX &&
+            batch->size_bytes + job->size_bytes <= WRITER_BATCH_SIZE_MAX_BYTES);
+}
+
+static void start_store(struct writer *w)
+{
+    w->is_direct = w->rec.journal == NULL;
+    w->flush_now = w->must_commit;
+    while (w->waiting.count > 0 && fits(&w->batch, w->waiting.head)) {
+        struct writer_job *job = queue_pop(&w->waiting);
+        queue_push(&w->batch, job);
+        w->pressing_count -= job->is_kept ? 0 : 1;
+        w->flush_now |= !job->lazy && !job->is_kept;
+    }
+    w->must_commit = w->must_commit && w->waiting.count > 0;
+    stage_start(w, &w->store, WORKER_STORE);
+}
+
+static void start_commit(struct writer *w)
+{
+    loop_cancel(w->loop, &w->late);
+    w->open_is_wanted = false;
+    w->must_commit = w->must_commit && w->waiting.count > 0;
+    if (over_kv_has_misplaced(&w->view)) {
+        /* Only the walk that meets such a record can remove it: the open jobs run once more, in the store itself. */
+        over_kv_undo(&w->view);
+        w->is_direct = true;
+        w->flush_now = true;
+        stage_start(w, &w->store, WORKER_STORE);
+        return;
+    }
+    w->frozen = over_kv_freeze(&w->view);
+    w->frozen_taken = w->taken;
+    queue_move(&w->committing, &w->open);
+    stage_start(w, &w->commit, WORKER_COMMIT);
+}
+
+/* --- Ending ------------------------------------------------------------------------------------- */
+
+void writer_fail(struct writer *w, enum sg_err err)
 {
     w->is_failed = true;
-    loop_cancel(w->loop, &w->lazy);
-    if (!w->is_busy && !w->rec.is_busy && !w->failure_is_told) {
+    loop_cancel(w->loop, &w->late);
+    loop_cancel(w->loop, &w->again);
+    if (!w->store.is_busy && !w->commit.is_busy && !w->rec.stage.is_busy && !w->failure_is_told) {
         w->failure_is_told = true;
         w->on_failure(w->impl, err);
     }
@@ -267,17 +257,27 @@ static void on_early(struct task *task)
     tell_ran(CONTAINER_OF(task, struct writer, early));
 }
 
-static void on_lazy(struct task *task)
+/* These jobs are durable, up to this record. */
+static void note_commit(struct writer *w, struct job_queue *q, const struct writer_stage *stage,
+                        uint64_t taken)
 {
-    struct writer *w = CONTAINER_OF(task, struct writer, lazy);
-    w->must_commit = true;
-    start_later(w);
+    uint64_t flush_us = (loop_now_ms(w->loop) - stage->started_ms) * 1000;
+    w->commit_ms = flush_us / 1000;
+    w->stats.batches++;
+    w->stats.jobs += q->count;
+    w->stats.bytes += q->size_bytes;
+    w->stats.flush_us_total += flush_us;
+    w->stats.flush_us_max = flush_us > w->stats.flush_us_max ? flush_us : w->stats.flush_us_max;
+    queue_move(&w->committed, q);
+    if (w->rec.journal != NULL) {
+        recorder_release(w, taken);
+    }
 }
 
-static void finish(struct job_queue *q)
+static void tell_done(struct writer *w, size_t most)
 {
-    while (q->count > 0) {
-        struct writer_job *job = queue_pop(q);
+    for (size_t n = 0; n < most && w->committed.count > 0; n++) {
+        struct writer_job *job = queue_pop(&w->committed);
         if (job->kept != NULL && !job->is_kept && job->err == SG_OK) {
             job->kept(job);
         }
@@ -285,219 +285,82 @@ static void finish(struct job_queue *q)
     }
 }
 
-static void keep_open(struct writer *w)
+static void store_done(struct work *work)
 {
-    while (w->batch.count > 0) {
-        queue_push(&w->open, queue_pop(&w->batch));
-    }
-}
-
-static void journal_go_on(struct writer *w);
-
-static void on_done(struct work *work)
-{
-    struct writer *w = CONTAINER_OF(work, struct writer, work);
+    struct writer *w = CONTAINER_OF(work, struct writer, store.work);
     loop_cancel(w->loop, &w->early);
-    if (w->result != SG_OK || w->is_failed) {
-        w->is_busy = false;
-        fail(w, w->result != SG_OK ? w->result : SG_IO);
+    w->store.is_busy = false;
+    if (w->store.result == SG_BUSY &&
+        !w->is_failed) { /* All readers' places are taken, and nothing has run. */
+        for (const struct writer_job *job = w->batch.head; job != NULL; job = job->next) {
+            w->pressing_count += job->is_kept ? 0 : 1;
+        }
+        queue_move(&w->batch, &w->waiting);
+        queue_move(&w->waiting, &w->batch);
+        w->must_commit |= w->flush_now;
+        loop_after(w->loop, &w->again, WRITER_LAZY_MS);
+        return;
+    }
+    if (w->store.result != SG_OK || w->is_failed) {
+        writer_fail(w, w->store.result != SG_OK ? w->store.result : SG_IO);
         return;
     }
     tell_ran(w);
-    if (w->is_committed) {
-        count_batch(w);
-        loop_cancel(w->loop, &w->lazy);
+    for (const struct writer_job *job = w->batch.head; job != NULL; job = job->next) {
+        w->taken = job->is_kept ? job->number : w->taken;
+    }
+    w->told_at_once = WRITER_DONE_JOBS + w->batch.count; /* So they go faster than they come. */
+    queue_move(&w->open, &w->batch);
+    if (w->is_direct && w->flush_now) {
+        loop_cancel(w->loop, &w->late);
         w->must_commit = false;
-        if (w->rec.journal != NULL) {
-            journal_release(w->rec.journal, w->rec.taken);
-            journal_go_on(w);
-        }
-        finish(&w->open);
-        finish(&w->batch);
+        note_commit(w, &w->open, &w->store, w->taken);
+        tell_done(w, SIZE_MAX);
     } else {
-        keep_open(w);
+        w->open_is_wanted |= w->flush_now;
     }
-    w->is_busy = false;
-    commit_later(w);
-    start_later(w);
+    writer_look(w);
 }
 
-static bool fits(const struct job_queue *batch, const struct writer_job *job)
+static void commit_done(struct work *work)
 {
-    if (batch->count == 0) {
-        return true; /* One job is never too large to be written at all. */
-    }
-    return batch->count < WRITER_BATCH_JOBS_MAX &&
-           batch->size_bytes + job->size_bytes <= WRITER_BATCH_SIZE_MAX_BYTES;
-}
-
-static void start_store(struct writer *w)
-{
-    while (w->waiting.count > 0 && fits(&w->batch, w->waiting.head)) {
-        struct writer_job *job = queue_pop(&w->waiting);
-        queue_push(&w->batch, job);
-        w->pressing_count -= job->is_kept ? 0 : 1;
-        w->rec.taken = job->is_kept ? job->number : w->rec.taken;
-    }
-    w->is_busy = true;
-    w->is_committed = false;
-    w->flush_now = w->must_commit;
-    w->started_ms = loop_now_ms(w->loop);
-    loop_elsewhere(w->loop, WORKER_STORE, &w->work);
-}
-
-/* --- The journal ------------------------------------------------------------------------- */
-
-static void on_journal_worker(struct work *work)
-{
-    struct writer *w = CONTAINER_OF(work, struct writer, rec.work);
-    struct recorder *r = &w->rec;
-    uint64_t last = 0;
-    struct stamp from = loop_stamp(w->loop);
-    FAULT_POINT("journal.before-write");
-    r->result = kv_is_failed(w->kv) ? SG_IO : journal_write(r->journal, &r->records, &last);
-    FAULT_POINT("journal.written");
-    (void)meter_lap(&r->times, from, loop_stamp(w->loop));
-    CHECK(r->result != SG_OK || last == r->number);
-    if (r->result != SG_OK && r->result != SG_BUSY) {
-        kv_fail(w->kv);
-    }
-}
-
-static void journal_work(struct writer *w)
-{
-    w->rec.is_busy = true;
-    w->rec.is_full = false;
-    w->rec.started_ms = loop_now_ms(w->loop);
-    loop_elsewhere(w->loop, WORKER_JOURNAL, &w->rec.work);
-}
-
-static void wait_push(struct writer *w, struct writer_job *job)
-{
-    queue_push(&w->waiting, job);
-    w->pressing_count += job->is_kept ? 0 : 1;
-}
-
-/* The journal has what of the batch has records. It is the store's from here on, in the same order. */
-static void pass_on(struct writer *w)
-{
-    while (w->rec.batch.count > 0) {
-        struct writer_job *job = queue_pop(&w->rec.batch);
-        job->is_kept = job->number != 0;
-        wait_push(w, job);
-        if (job->is_kept) {
-            job->kept(job);
-        }
-    }
-    commit_later(w);
-}
-
-/* All that waits, with one flush. */
-static void start_journal(struct writer *w)
-{
-    struct recorder *r = &w->rec;
-    journal_clear(&r->records);
-    while (r->waiting.count > 0 && r->records.bytes.n < JOURNAL_BATCH_MAX_BYTES) {
-        struct writer_job *job = queue_pop(&r->waiting);
-        size_t before = r->records.count;
-        if (job->record != NULL) {
-            job->record(job, &r->records);
-        }
-        r->number += r->records.count - before;
-        job->number = r->records.count > before ? r->number : 0;
-        queue_push(&r->batch, job);
-    }
-    if (r->records.count > 0) {
-        journal_work(w);
-    } else {
-        pass_on(w);
-    }
-}
-
-/* There is room again, or may be. */
-static void journal_go_on(struct writer *w)
-{
-    if (w->rec.is_full) {
-        journal_work(w);
-    }
-}
-
-static void on_journal_done(struct work *work)
-{
-    struct writer *w = CONTAINER_OF(work, struct writer, rec.work);
-    struct recorder *r = &w->rec;
-    r->is_busy = false;
-    r->writes++;
-    r->write_ms_total += loop_now_ms(w->loop) - r->started_ms;
-    if (w->is_failed || (r->result != SG_OK && r->result != SG_BUSY)) {
-        fail(w, SG_IO);
+    struct writer *w = CONTAINER_OF(work, struct writer, commit.work);
+    w->commit.is_busy = false;
+    if (w->commit.result != SG_OK || w->is_failed) {
+        writer_fail(w, w->commit.result != SG_OK ? w->commit.result : SG_IO);
         return;
     }
-    if (r->result == SG_OK) {
-        pass_on(w);
-    } else if (w->is_busy || w->waiting.count > 0 || w->open.count > 0) {
-        r->is_full = true;
-        w->must_commit = true;
-    } else {
-        journal_work(w); /* The store has committed all of it meanwhile. */
-    }
-    start_later(w);
+    note_commit(w, &w->committing, &w->commit,
+                FAULT_BUG("released-uncommitted") ? w->taken : w->frozen_taken);
+    writer_look(w);
 }
-
-static enum sg_err begin_run(struct writer_job *job, struct kv *kv, struct kv_txn *txn)
-{
-    const struct writer *w = CONTAINER_OF(job, struct writer, rec.begin);
-    enum sg_err err = journal_prepare(w->rec.next);
-    return err == SG_OK ? replay_note(kv, txn, journal_epoch(w->rec.next), 0) : err;
-}
-
-/* Everything else that was submitted has not been looked at by any worker: it goes to the
- * journal first, or what comes behind it would be told of before it. */
-static void begin_done(struct writer_job *job, enum sg_err err)
-{
-    struct writer *w = CONTAINER_OF(job, struct writer, rec.begin);
-    CHECK(err == SG_OK);
-    w->rec.journal = w->rec.next;
-    w->rec.next = NULL;
-    w->rec.waiting = w->waiting;
-    w->waiting = (struct job_queue){0};
-    w->pressing_count = 0;
-}
-
-void writer_journal(struct writer *w, const struct journal_options *options)
-{
-    CHECK(w->rec.journal == NULL);
-    CHECK(w->rec.next == NULL);
-    w->rec.next = journal_new(options);
-    w->rec.begin = (struct writer_job){.run = begin_run, .done = begin_done, .size_bytes = 64};
-    writer_submit(w, &w->rec.begin);
-}
-
-const struct journal *writer_has_journal(const struct writer *w)
-{
-    return w->rec.journal;
-}
-
-void writer_flush(struct writer *w)
-{
-    if (w->rec.journal != NULL && !writer_is_idle(w)) {
-        w->must_commit = true;
-        start_later(w);
-    }
-}
-
-/* --- What others call --------------------------------------------------------------------- */
 
 static void on_start(struct task *task)
 {
     struct writer *w = CONTAINER_OF(task, struct writer, start);
-    if (is_journal_due(w)) {
-        start_journal(w);
+    if (w->is_failed) {
+        return;
     }
-    if (!w->is_busy && is_store_due(w)) {
+    if (is_end_due(w)) {
+        if (w->frozen != NULL && !w->commit.is_busy) {
+            over_kv_forget_frozen(&w->view);
+            w->frozen = NULL;
+        }
+        tell_done(w, w->told_at_once);
+    }
+    if (recorder_is_due(w)) {
+        recorder_start(w);
+    }
+    if (is_commit_due(w)) {
+        start_commit(w);
+    }
+    if (is_store_due(w)) {
         start_store(w);
     }
+    writer_look(w);
 }
+
+/* --- What others call --------------------------------------------------------------------------- */
 
 struct writer *writer_new(struct loop *loop, struct kv *kv, void (*on_failure)(void *impl, enum sg_err err),
                           void *impl)
@@ -508,13 +371,20 @@ struct writer *writer_new(struct loop *loop, struct kv *kv, void (*on_failure)(v
     w->on_failure = on_failure;
     w->impl = impl;
     w->start.run = on_start;
-    w->lazy.run = on_lazy;
+    w->late.run = on_late;
     w->early.run = on_early;
-    w->work.run = on_worker;
-    w->work.done = on_done;
-    w->rec.work.run = on_journal_worker;
-    w->rec.work.done = on_journal_done;
+    w->again.run = on_again;
+    w->store.work = (struct work){.run = store_run, .done = store_done};
+    w->commit.work = (struct work){.run = commit_run, .done = commit_done};
+    over_kv_open(kv, NULL, &w->view);
+    recorder_init(w);
     return w;
+}
+
+void writer_enqueue(struct writer *w, struct writer_job *job)
+{
+    queue_push(&w->waiting, job);
+    w->pressing_count += job->is_kept ? 0 : 1;
 }
 
 void writer_submit(struct writer *w, struct writer_job *job)
@@ -532,15 +402,24 @@ void writer_submit(struct writer *w, struct writer_job *job)
     if (w->rec.journal != NULL) {
         queue_push(&w->rec.waiting, job);
     } else {
-        wait_push(w, job);
+        writer_enqueue(w, job);
     }
-    start_later(w);
+    writer_look(w);
+}
+
+void writer_flush(struct writer *w)
+{
+    if (w->rec.journal != NULL &&
+        w->rec.waiting.count + w->rec.batch.count + w->waiting.count + w->batch.count + w->open.count > 0) {
+        w->must_commit = true;
+        writer_look(w);
+    }
 }
 
 size_t writer_pending_bytes(const struct writer *w)
 {
     return w->rec.waiting.size_bytes + w->rec.batch.size_bytes + w->waiting.size_bytes + w->batch.size_bytes +
-           w->open.size_bytes;
+           w->open.size_bytes + w->committing.size_bytes + w->committed.size_bytes;
 }
 
 struct meter *writer_job_times(struct writer *w)
@@ -560,40 +439,34 @@ struct meter *writer_journal_times(struct writer *w)
 
 bool writer_is_idle(const struct writer *w)
 {
-    return !w->is_busy && w->rec.waiting.count == 0 && w->rec.batch.count == 0 && w->waiting.count == 0 &&
-           w->open.count == 0;
+    return !w->store.is_busy && w->rec.waiting.count + w->rec.batch.count + w->waiting.count + w->open.count +
+                                        w->committing.count + w->committed.count ==
+                                    0;
 }
 
 uint64_t writer_busy_ms(const struct writer *w)
 {
-    uint64_t now_ms = loop_now_ms(w->loop);
-    uint64_t store_ms = w->is_busy ? now_ms - w->started_ms : 0;
-    uint64_t journal_ms = w->rec.is_busy ? now_ms - w->rec.started_ms : 0;
-    return store_ms > journal_ms ? store_ms : journal_ms;
+    const struct writer_stage *stages[] = {&w->rec.stage, &w->store, &w->commit};
+    uint64_t most_ms = 0;
+    for (size_t i = 0; i < sizeof stages / sizeof stages[0]; i++) {
+        uint64_t ms = stages[i]->is_busy ? loop_now_ms(w->loop) - stages[i]->started_ms : 0;
+        most_ms = ms > most_ms ? ms : most_ms;
+    }
+    return most_ms;
 }
 
 struct writer_stats writer_stats(const struct writer *w)
 {
-    struct writer_stats stats = w->stats;
-    stats.journal_writes = w->rec.writes;
-    stats.journal_us_total = w->rec.write_ms_total * 1000;
-    return stats;
+    return w->stats;
 }
 
 void writer_free(struct writer *w)
 {
     CHECK(w->is_failed || writer_is_idle(w));
     loop_cancel(w->loop, &w->start);
-    loop_cancel(w->loop, &w->lazy);
-    if (w->rec.journal != NULL) {
-        journal_free(w->rec.journal);
-    }
-    if (w->rec.next != NULL) {
-        journal_free(w->rec.next); /* The store failed before it had heard of it. */
-    }
-    journal_batch_release(&w->rec.records);
-    if (w->txn != NULL) {
-        abandon(w); /* Of lazy jobs, when the journal failed. */
-    }
+    loop_cancel(w->loop, &w->late);
+    recorder_free(w);
+    kv_abort(w->kv, w->txn); /* Of lazy jobs, when the store failed. */
+    kv_close(&w->view);
     mem_free(w);
 }

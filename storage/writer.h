@@ -23,8 +23,10 @@
  * what it writes as records is kept(), and may be relied upon, when the journal has them:
  *
  *   submitted -> on WORKER_JOURNAL: the records of all that waits, with one flush -> kept()
- *             -> on WORKER_STORE: run(), in the order of submission, as without a journal
- *             -> the store's commit, after WRITER_LATE_MS or when much has gathered -> done()
+ *             -> on WORKER_STORE: run(), in the order of submission, into a memtable -> ran()
+ *             -> on WORKER_COMMIT: the memtable into the store, after WRITER_LATE_MS or when it is full -> done()
+ *
+ * Later jobs run during that commit. run() gets a view of the store then, and not the store itself.
  *
  * - The store runs nothing before the journal has it, so it never holds more than the journal:
  *   what a crash takes from it is a tail of jobs, and the records of that tail are in the journal.
@@ -59,7 +61,7 @@ struct writer_job {
      * been damaged meanwhile (is_kept). */
     void (*record)(struct writer_job *job, struct journal_batch *out);
     void (*kept)(struct writer_job *job);
-    /* On the loop, after the commit. The memory is the caller's again. */
+    /* On the loop, after the commit, while no job runs; later jobs may have run. The memory is the caller's again. */
     void (*done)(struct writer_job *job, enum sg_err err);
     size_t size_bytes;       /* About what it writes; for the limits. */
     bool lazy;               /* Its flush may wait for others. */
@@ -92,7 +94,7 @@ size_t writer_pending_bytes(const struct writer *w);
 /* Nothing submitted, nothing at work. */
 bool writer_is_idle(const struct writer *w);
 
-/* For how long the batch that is with a worker, the store's or the journal's, has been there, by the loop's
+/* For how long the oldest batch that is with a worker has been there, by the loop's
  * clock; 0: there is none. */
 uint64_t writer_busy_ms(const struct writer *w);
 

@@ -44,6 +44,8 @@
 #define APPLY_ENTRIES_MAX 64              /* Applied in one job. */
 #define APPLY_SIZE_MAX_BYTES (256u << 10) /* Other groups' jobs get a turn after it. */
 #define APPLY_CPU_US 3000                 /* Behind it another entry waits for the next job. */
+#define APPLY_GATHER_MS 20                /* A follower waits so long for more entries to apply, */
+#define APPLY_GATHER_BYTES (64u << 10)    /* unless it has so many. */
 #define PERSIST_SIZE_MAX_BYTES (4u << 20) /* Of a turn's entries; the next step's are another job. */
 #define CACHE_SIZE_MAX_BYTES (8u << 20)   /* Recent entries of one group in memory. */
 #define LOG_SIZE_SOFT_BYTES (64u << 20)   /* Behind it a group's log is trimmed however few the entries. */
@@ -139,9 +141,15 @@
 #define WRITER_BATCH_JOBS_MAX 4096
 #define WRITER_BATCH_SIZE_MAX_BYTES (32u << 20)
 #define WRITER_QUEUE_MAX_BYTES (128u << 20) /* New proposals are refused above it. */
-/* What the journal has, the store commits when so much has gathered, or after this time. */
+#define WRITER_WAITING_BYTES \
+    (1u << 20)               /* Of jobs that the journal has, and that nobody waits for: they run. */
+#define WRITER_DONE_JOBS 256 /* Of a commit's jobs, told in one turn. */
+/* What the journal has, the store commits after this time; after so many times as long as its last commit took, if that
+ * is more; after this time at the latest; or when the changes take this much memory. So much again is being committed. */
 #define WRITER_LATE_MS 100ll
-#define WRITER_LATE_BYTES (8u << 20)
+#define WRITER_LATE_FACTOR 20
+#define WRITER_LATE_MAX_MS 1000
+#define MEMTABLE_MAX_BYTES (32u << 20)
 #define JOURNAL_SEGMENT_BYTES (4u << 20)
 #define JOURNAL_SEGMENTS_MAX 16               /* Of a lane. */
 #define JOURNAL_BATCH_MAX_BYTES (8u << 20)    /* Written with one flush; one job more may be in it. */
@@ -152,7 +160,7 @@
 /* --- Requests ----------------------------------------------------------- */
 #define REQUEST_SIZE_MAX_BYTES (4u << 20)
 #define REPLY_SIZE_MAX_BYTES (6u << 20)
-#define REQUESTS_INFLIGHT_MAX 1024                       /* On one node. */
+#define REQUESTS_INFLIGHT_MAX 4096                       /* On one node. */
 #define REQUEST_ARGS_MAX 32                              /* Named arguments of one request. */
 #define REQUEST_TRANSFERS_MAX 5000                       /* In one submit request. */
 #define REQUEST_FIELDS_MAX (64u * REQUEST_TRANSFERS_MAX) /* With those of its transfers and their addenda. */
@@ -174,7 +182,7 @@
 #define PEER_STRANGERS_MAX 16    /* Connections between nodes over which nobody has proved anything yet. */
 #define DESCRIPTORS_KEPT 256     /* For stores, banks and other nodes; not for clients. */
 #define DESCRIPTORS_WANTED 65536 /* If the system lets us. */
-#define REQUESTS_TURN_MAX 16 /* Taken in one turn of a loop, so that a crowd of them stops nothing else; */
+#define REQUESTS_TURN_MAX 64 /* Taken in one turn of a loop, so that a crowd of them stops nothing else; */
 #define REQUESTS_TURN_BYTES (64u << 10) /* none behind so many bytes: a worker decodes a large one. */
 #define ALLOWED_DIRS_MAX 16             /* That a node file names for endpoints, and the default ones. */
 #define ALLOWED_ADDRESSES_MAX 64        /* Networks that a node file names for endpoints. */
@@ -271,7 +279,7 @@
 #define SUBMIT_BATCH_TRANSFERS_MAX 500     /* In one log entry: each replica applies it in one go. */
 #define SUBMIT_BATCH_SIZE_BYTES (256u << 10)
 #define SUBMIT_LOOKUPS_MAX 32 /* Of payments that transfers are about, or may be themselves, in one turn. */
-#define SUBMIT_ENTRIES_MAX 2  /* Of one shard under way at once. */
+#define SUBMIT_ENTRIES_MAX 4  /* Of one shard under way at once. */
 #define TWINS_MAX 65536       /* Transfers of a day that one shard's leader knows again. */
 
 /* --- Transfers (docs/ach.md) ---------------------------------------------- */

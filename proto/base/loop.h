@@ -37,6 +37,7 @@ struct work {
 enum worker {
     WORKER_STORE,   /* One thread, first in first out: the storage writer. */
     WORKER_JOURNAL, /* The same: what must be durable before the store has it. */
+    WORKER_COMMIT,  /* The same: commits of the store, while the writer goes on. */
     WORKER_BANK,    /* A pool: requests to banks, which may take minutes. */
     WORKER_READ,    /* A pool: reads of rows, of which each is short: a page, a slice. */
     WORKER_FILE,    /* A pool: whole files, built or read for seconds, which no other read waits for. */

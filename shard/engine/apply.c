@@ -15,6 +15,7 @@ struct apply_item {
 
 struct apply_job {
     struct group_job base;
+    struct apply_job *next_unanswered;
     uint64_t first;
     bool wants_results;
     bool wants_changes; /* scrub.c does. */
@@ -126,12 +127,14 @@ static enum sg_err apply_all(struct apply_job *job, struct rows *rows)
     struct applied_row *row = &job->row;
     uint64_t begun_us = loop_stamp(loop).cpu_us;
     size_t size = 0;
+    bool is_told = job->base.job.told; /* It runs again, and the next job begins where this one ended. */
+    size_t count = is_told ? job->ran_count : job->items_count;
     enum sg_err err = read_applied(job, rows, row);
-    for (job->ran_count = 0; job->ran_count < job->items_count && err == SG_OK; job->ran_count++) {
+    for (job->ran_count = 0; job->ran_count < count && err == SG_OK; job->ran_count++) {
         struct log_entry e;
         err = take_entry(job, rows, job->ran_count, &e);
         size += err == SG_OK ? e.data.n : 0;
-        if (err == SG_OK && job->ran_count > 0 &&
+        if (err == SG_OK && job->ran_count > 0 && !is_told &&
             (size > APPLY_SIZE_MAX_BYTES || loop_stamp(loop).cpu_us - begun_us > APPLY_CPU_US)) {
             break;
         }
@@ -183,6 +186,25 @@ static void answer(struct group *g, struct apply_job *job, bool only_early)
     }
 }
 
+/* Answers keep the order of the log. So one that must be durable here holds back the early ones of later jobs, which
+ * run meanwhile. ended: a job that is done, and so the oldest; or NULL. */
+static void answer_early(struct group *g, const struct apply_job *ended)
+{
+    while (g->unanswered != NULL) {
+        struct apply_job *job = g->unanswered;
+        if (job != ended && !g->stopped) {
+            if (job->base.job.err != SG_OK) {
+                return; /* It ran again, and met damage. */
+            }
+            answer(g, job, true);
+            if (g->waiting.head != NULL && g->waiting.head->index < job->first + job->ran_count) {
+                return;
+            }
+        }
+        g->unanswered = job->next_unanswered;
+    }
+}
+
 static void apply_job_free(struct apply_job *job)
 {
     for (size_t i = 0; i < job->items_count; i++) {
@@ -212,7 +234,9 @@ static void apply_ran(struct writer_job *writer_job)
     for (size_t i = 0; i < job->ran_count; i++) {
         compare_note(g, job->first + i, job->items[i].state);
     }
-    answer(g, job, true);
+    *(g->unanswered == NULL ? &g->unanswered : &g->unanswered_last->next_unanswered) = job;
+    g->unanswered_last = job;
+    answer_early(g, NULL);
     group_later(g);
 }
 
@@ -237,6 +261,10 @@ static void apply_done(struct writer_job *writer_job, enum sg_err err)
         }
         group_later(g);
     }
+    if (g->unanswered == job && (err != SG_OK || job->base.refused)) {
+        g->unanswered = NULL; /* The group or its rows have ended: the turn tells all that wait. */
+    }
+    answer_early(g, job);
     apply_job_free(job);
     group_job_end(g);
 }
@@ -260,15 +288,28 @@ static bool waits_for_flush(const struct group *g, uint64_t last)
     return false;
 }
 
+/* Nobody waits for a follower's rows, and a job costs as much as some entries: it takes several at a time. The next
+ * entry or heartbeat makes a turn that looks again. */
+static bool may_wait(const struct group *g)
+{
+    const struct cache_entry *first = cache_get(&g->cache, g->ran + 1);
+    return g->raft.state == RAFT_FOLLOWER && !g->o.is_acted_on && g->compare.question.index == 0 &&
+           g->waiting.head == NULL && writer_has_journal(g->o.writer) != NULL && first != NULL &&
+           g->commit - g->ran < APPLY_ENTRIES_MAX / 2 &&
+           first->size * (g->commit - g->ran) < APPLY_GATHER_BYTES &&
+           loop_now_ms(g->o.loop) < g->apply_ms + APPLY_GATHER_MS;
+}
+
 void apply_start(struct group *g)
 {
     struct apply_item items[APPLY_ENTRIES_MAX];
     size_t size = 0;
     size_t n = 0;
     if (g->rebuild.is_on || g->applying != NULL || g->installing != NULL || g->raft.snapshot.installing ||
-        g->ran >= g->commit) {
+        g->ran >= g->commit || may_wait(g)) {
         return;
     }
+    g->apply_ms = loop_now_ms(g->o.loop);
     for (; n < APPLY_ENTRIES_MAX && g->ran + n < g->commit; n++) {
         struct cache_entry *e = cache_get(&g->cache, g->ran + n + 1);
         /* Of one that must be read the size is not known before the job has it. */

@@ -231,12 +231,14 @@ struct group {
     /* Applied: as durable here. */
     uint64_t applied;
     struct digest digest;
-    uint64_t set;                 /* The set hash. */
-    bool has_set;                 /* It is known. */
-    uint64_t ran;                 /* Applied in the writer's transaction, flushed or not; >= applied. */
-    struct apply_job *applying;   /* The newest one, until it ran. */
-    struct proposal_list waiting; /* In the order of their indexes. */
-    struct proposal_list lost;    /* To be told SG_UNKNOWN or SG_STOPPED. */
+    uint64_t set;               /* The set hash. */
+    bool has_set;               /* It is known. */
+    uint64_t ran;               /* Applied in the writer's transaction, flushed or not; >= applied. */
+    struct apply_job *applying; /* The newest one, until it ran. */
+    struct apply_job *unanswered, *unanswered_last; /* They ran, and proposals of theirs may wait. */
+    uint64_t apply_ms;                              /* Loop time at which it was made. */
+    struct proposal_list waiting;                   /* In the order of their indexes. */
+    struct proposal_list lost;                      /* To be told SG_UNKNOWN or SG_STOPPED. */
 
     struct compare compare;
     struct scrub scrub;

@@ -117,6 +117,7 @@ void snapshot_take_maybe(struct group *g)
     job->base.needs_rows = true;
     job->base.job.run = mark_run;
     job->base.job.done = mark_done;
+    job->base.job.lazy = true;
     job->trailing = trailing;
     g->marking = job;
     g->log_bytes = 0;
@@ -136,15 +137,23 @@ static enum sg_err trim_run(struct writer_job *writer_job, struct kv *kv, struct
                             log_trim(kv, txn, job->base.g->o.id, job->upto, TRIM_ENTRIES_MAX, &job->removed));
 }
 
+/* The next portion need not wait for this one's commit, nor need anything else. */
+static void trim_ran(struct writer_job *writer_job)
+{
+    struct trim_job *job = (struct trim_job *)(void *)writer_job;
+    struct group *g = job->base.g;
+    if (!g->stopped && !job->base.refused) {
+        g->trimming = false;
+        g->trimmed = job->removed < TRIM_ENTRIES_MAX ? job->upto : g->trimmed + job->removed;
+        group_later(g);
+    }
+}
+
 static void trim_done(struct writer_job *writer_job, enum sg_err err)
 {
     struct trim_job *job = (struct trim_job *)(void *)writer_job;
     struct group *g = job->base.g;
-    g->trimming = false;
-    if (group_job_ok(&job->base, err)) {
-        g->trimmed = job->removed < TRIM_ENTRIES_MAX ? job->upto : g->trimmed + job->removed;
-        group_later(g);
-    }
+    (void)group_job_ok(&job->base, err);
     mem_free(job);
     group_job_end(g);
 }
@@ -159,7 +168,9 @@ void snapshot_trim(struct group *g)
     struct trim_job *job = mem_zalloc(1, sizeof(*job));
     job->base.g = g;
     job->base.job.run = trim_run;
+    job->base.job.ran = trim_ran;
     job->base.job.done = trim_done;
+    job->base.job.lazy = true;
     job->upto = upto;
     g->trimming = true;
     group_job_submit(g, &job->base, sizeof(*job));

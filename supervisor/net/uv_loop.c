@@ -19,6 +19,7 @@
 
 #define SIGNALS_COUNT 4
 #define NAME_SIZE 11
+#define STAMP_GUESSED_US 200
 
 /* Where a task is. POSTED: in a list that other threads append to. */
 enum place { PLACE_NONE, PLACE_TIMED, PLACE_DEFERRED, PLACE_POSTED, PLACE_ARRIVED };
@@ -115,10 +116,19 @@ static uint64_t clock_us(clockid_t id)
     return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
 }
 
+/* A look at the thread's CPU clock is a system call, and costs more than most of what it measures. For a moment after
+ * one the thread is taken to have run all the time. */
 static struct stamp seam_stamp(void *impl)
 {
+    static _Thread_local struct stamp looked, told;
+    uint64_t now_us = clock_us(CLOCK_MONOTONIC);
     (void)impl;
-    return (struct stamp){clock_us(CLOCK_MONOTONIC), clock_us(CLOCK_THREAD_CPUTIME_ID)};
+    if (now_us - looked.clock_us > STAMP_GUESSED_US) {
+        looked = (struct stamp){now_us, clock_us(CLOCK_THREAD_CPUTIME_ID)};
+    }
+    uint64_t cpu_us = looked.cpu_us + (now_us - looked.clock_us);
+    told = (struct stamp){now_us, cpu_us > told.cpu_us ? cpu_us : told.cpu_us};
+    return told;
 }
 
 static struct meter *seam_turns(void *impl)
@@ -398,6 +408,7 @@ struct uvloop *uvloop_new(const char *name)
     CHECK(pthread_mutex_init(&u->lock, NULL) == 0);
     workers_open(&u->pools[WORKER_STORE], 1, name, "-st", on_finished, u);
     workers_open(&u->pools[WORKER_JOURNAL], 1, name, "-jr", on_finished, u);
+    workers_open(&u->pools[WORKER_COMMIT], 1, name, "-cm", on_finished, u);
     workers_open(&u->pools[WORKER_BANK], BANK_THREADS, name, "-bk", on_finished, u);
     workers_open(&u->pools[WORKER_READ], READ_WORKERS, name, "-rd", on_finished, u);
     workers_open(&u->pools[WORKER_FILE], FILE_WORKERS, name, "-fl", on_finished, u);
@@ -423,7 +434,7 @@ void uvloop_enter(struct uvloop *u)
 void uvloop_run(struct uvloop *u)
 {
     uv_update_time(&u->uv);
-    u->cpu_us = clock_us(CLOCK_THREAD_CPUTIME_ID);
+    u->cpu_us = seam_stamp(u).cpu_us;
     while (!is_done(u)) {
         (void)uv_run(&u->uv, UV_RUN_DEFAULT);
     }

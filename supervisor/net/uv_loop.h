@@ -15,7 +15,7 @@ struct uvloop;
 /* name: of the loop's and its workers' threads in a debugger; cut at 10
  * characters. Aborts when the machine cannot give descriptors for a loop.
  * Threads of workers start when they are first needed and stay: one for
- * WORKER_STORE and for WORKER_JOURNAL, up to BANK_THREADS, READ_WORKERS and FILE_WORKERS for the pools. */
+ * WORKER_STORE, WORKER_JOURNAL and WORKER_COMMIT, up to BANK_THREADS, READ_WORKERS and FILE_WORKERS for the pools. */
 struct uvloop *uvloop_new(const char *name);
 
 /* The seam. Valid until uvloop_free(). Before the loop runs, its functions may

@@ -175,19 +175,37 @@ static void store_done(void *arg)
     w->done(w);
 }
 
-/* The transaction is made here; until done() a crash may drop it. */
+/* What a flush takes this time. */
+static uint64_t flush_us(struct sim_host *h)
+{
+    struct sim *s = h->sim;
+    const struct sim_plan *p = &s->plan;
+    uint64_t us = sim_skewed(s, p->flush_min_us, p->flush_max_us);
+    if (s->calm) {
+        return us < CALM_FLUSH_MAX_US ? us : CALM_FLUSH_MAX_US;
+    }
+    if (sim_chance(s, p->stall)) {
+        us += sim_below(s, p->stall_us + 1);
+        sim_trace(s, h, "disk stalls for # ms", us / 1000, 0);
+    }
+    return us;
+}
+
+/* Jobs, a commit, or both. A commit is made here; until done() a crash may drop it. */
 static void store_run(void *arg)
 {
     struct work *w = arg;
     struct sim_lane *l = w->priv.ptr[0];
-    uint64_t flush_us = w->priv.u64[1];
+    struct sim *s = l->host->sim;
+    uint64_t commits = mem_kv_commits(l->disk);
     l->store_is_at_work = true;
     w->run(w);
     l->store_is_at_work = false;
-    flush_us += l->stall_us;
-    l->store_free_us += l->stall_us;
+    bool flushes = mem_kv_commits(l->disk) != commits;
+    /* Jobs read pages, so that a slow disk holds them, too. */
+    uint64_t us = flushes || sim_chance(s, 50000) ? flush_us(l->host) : sim_skewed(s, 10, 1000);
+    (void)sim_at_lane(l, us + l->stall_us, flushes ? store_done : work_done, w);
     l->stall_us = 0;
-    (void)sim_at_lane(l, flush_us, store_done, w);
 }
 
 /* A snapshot is the largest write there is, and takes a disk longest. */
@@ -228,30 +246,19 @@ static void loop_elsewhere_(void *impl, enum worker worker, struct work *w)
     struct sim_lane *l = lane_of(impl);
     struct sim_host *h = l->host;
     struct sim *s = h->sim;
-    const struct sim_plan *p = &s->plan;
 
     w->priv.ptr[0] = l;
     if (worker == WORKER_JOURNAL) {
         durable_start(l, w);
         return;
     }
-    if (worker != WORKER_STORE) {
+    if (worker == WORKER_STORE) { /* The writer gives each of the two one piece of work at a time. */
+        (void)sim_at_thread(h, 10, store_run, w);
+    } else if (worker == WORKER_COMMIT) {
+        (void)sim_at_thread(h, sim_skewed(s, 10, 5000), store_run, w);
+    } else {
         (void)sim_at_thread(h, sim_skewed(s, 20, 2000), read_run, w);
-        return;
     }
-    /* One thread, first in first out: a job starts when the one before is done. */
-    uint64_t flush_us = sim_skewed(s, p->flush_min_us, p->flush_max_us);
-    uint64_t start_us = l->store_free_us > s->now_us ? l->store_free_us : s->now_us;
-    if (s->calm && flush_us > CALM_FLUSH_MAX_US) {
-        flush_us = CALM_FLUSH_MAX_US;
-    }
-    if (!s->calm && sim_chance(s, p->stall)) {
-        flush_us += sim_below(s, p->stall_us + 1);
-        sim_trace(s, h, "disk stalls for # ms", flush_us / 1000, 0);
-    }
-    w->priv.u64[1] = flush_us;
-    l->store_free_us = start_us + 10 + flush_us;
-    (void)sim_at_thread(h, start_us - s->now_us + 10, store_run, w);
 }
 
 static const struct loop_ops host_loop_ops = {
@@ -328,7 +335,6 @@ void host_renew_lane(struct sim_lane *l)
     l->disk_will_fail = false;
     l->disk_failed = false;
     l->stall_us = 0;
-    l->store_free_us = 0;
     l->posted_us = 0;
     l->loop_ops = 0;
     l->turns = (struct meter){.longest_us = 0};

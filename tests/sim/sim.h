@@ -104,12 +104,11 @@ struct sim_lane {
     struct poster poster;
     uint64_t rng;
     bool store_is_at_work, reader_is_at_work;
-    uint64_t loop_ops;      /* Asked of the disk by the loop: the measure of its work here, */
-    uint64_t turn_ops;      /* and as this turn began. */
-    struct meter turns;     /* Of the loop, in those. */
-    uint64_t stall_us;      /* Of the store's job that runs now. */
-    uint64_t store_free_us; /* The store's thread is busy until then. */
-    uint64_t posted_us;     /* What was posted last is seen then. */
+    uint64_t loop_ops;  /* Asked of the disk by the loop: the measure of its work here, */
+    uint64_t turn_ops;  /* and as this turn began. */
+    struct meter turns; /* Of the loop, in those. */
+    uint64_t stall_us;  /* Of the store's job that runs now. */
+    uint64_t posted_us; /* What was posted last is seen then. */
     bool disk_will_fail, disk_failed;
     bool stalled;            /* Its loop stands still. */
     struct sim_event **held; /* Events that came up meanwhile. */

@@ -194,6 +194,7 @@ struct process *process_new(struct cluster *c, size_t node, const struct transpo
     p->incarnation = ++c->incarnations;
     p->loop = test_loop_new(cluster_random(c, UINT64_MAX));
     test_loop_hold_done(p->loop, WORKER_STORE);
+    test_loop_hold_done(p->loop, WORKER_COMMIT);
     mem_kv_open(c->nodes[node].disk, &p->kv);
     p->writer = writer_new(test_loop_seam(p->loop), &p->kv, on_store_failure, p);
     p->transport = (struct transport){transport, p};
@@ -217,8 +218,10 @@ void process_finish_commit(struct process *p)
 {
     mem_kv_flush(p->c->nodes[p->node].disk);
     test_loop_release(p->loop, WORKER_STORE);
+    test_loop_release(p->loop, WORKER_COMMIT);
     (void)test_loop_turn(p->loop);
     test_loop_hold_done(p->loop, WORKER_STORE);
+    test_loop_hold_done(p->loop, WORKER_COMMIT);
     p->disk_due_ms = 0;
 }
 
@@ -256,7 +259,8 @@ void process_run(struct process *p, uint64_t ms)
     test_loop_advance(p->loop, ms);
     run_journal(p);
     /* A disk without delay may finish many commits in a millisecond. */
-    for (int i = 0; i < 20 && test_loop_ran(p->loop, WORKER_STORE) > 0; i++) {
+    for (int i = 0;
+         i < 20 && test_loop_ran(p->loop, WORKER_STORE) + test_loop_ran(p->loop, WORKER_COMMIT) > 0; i++) {
         if (p->disk_due_ms == 0) {
             p->disk_due_ms = c->now_ms + cluster_between(c, c->o.disk_min_ms, c->o.disk_max_ms);
             if (c->o.is_slow_at_times && cluster_random(c, 300) == 0) {

@@ -122,11 +122,54 @@ static void a_question_makes_the_store_commit(void **state)
     rig_free(r);
 }
 
+struct ordered {
+    struct proposal proposal;
+    size_t *answered;
+    size_t place; /* Among the answers, from 1; 0: it has none. */
+};
+
+static void ordered_done(struct proposal *p, enum sg_err err)
+{
+    struct ordered *o = CONTAINER_OF(p, struct ordered, proposal);
+    CHECK(err == SG_OK);
+    o->place = ++*o->answered;
+}
+
+/* Payments are applied and answered while the store commits. Behind a command that must be durable here they are applied,
+ * and answered with it. */
+static void answers_keep_their_order_beside_a_commit(void **state)
+{
+    (void)state;
+    struct rig *r = opened();
+    struct ordered all[4];
+    size_t answered = 0;
+    rig_lead(r);
+    test_loop_hold(r->loop, WORKER_COMMIT);
+    for (size_t i = 0; i < 4; i++) {
+        all[i] = (struct ordered){
+            {.command = span_str("a command of 16 bytes"), .is_early = i != 1, .done = ordered_done},
+            &answered};
+        assert_int_equal(group_propose(r->group, &all[i].proposal), SG_OK);
+        (void)test_loop_run(r->loop);
+        rig_ack(r, 2, rig_status(r).term, all[i].proposal.index);
+        (void)test_loop_run(r->loop);
+        assert_int_equal(rig_status(r).ran_index, all[i].proposal.index);
+        assert_int_equal(answered, 1);
+    }
+    test_loop_release(r->loop, WORKER_COMMIT);
+    (void)test_loop_run(r->loop);
+    for (size_t i = 0; i < 4; i++) {
+        assert_int_equal(all[i].place, i + 1);
+    }
+    rig_free(r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(votes_and_entries_wait_for_the_journal_alone),
         cmocka_unit_test(what_was_told_of_is_written_into_a_damaged_log),
+        cmocka_unit_test(answers_keep_their_order_beside_a_commit),
         cmocka_unit_test(a_question_makes_the_store_commit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,31 @@
+/* A memtable (O'Neil et al. 1996; LevelDB's word): changes to a store that wait in memory, in the order of their keys.
+ *
+ * A B+ tree that only grows: a deletion is a change like any other, a tombstone. All of its memory goes at once.
+ * One thread may change it. When nobody does any more, any threads may read it. */
+#ifndef STORAGE_MEMTABLE_H
+#define STORAGE_MEMTABLE_H
+
+#include "storage/kv.h"
+
+struct memtable;
+
+struct memtable *memtable_new(void);
+void memtable_free(struct memtable *m); /* NULL is allowed. */
+/* The memory that it holds. */
+size_t memtable_size_bytes(const struct memtable *m);
+
+/* Both are copied. An empty value is a tombstone. */
+void memtable_put(struct memtable *m, enum kv_table table, struct span key, struct span value);
+
+/* What these two hand out is valid until the next put; a tombstone's value is SPAN_NONE. false: there is none. */
+MUST_USE bool memtable_get(const struct memtable *m, enum kv_table table, struct span key,
+                           struct span *value);
+/* The first change with a key >= key or, backwards, the last with a key <= key. */
+MUST_USE bool memtable_seek(const struct memtable *m, enum kv_table table, struct span key, bool backwards,
+                            struct span *found, struct span *value);
+
+/* Every change, in the order of keys, into a write transaction of a store. Values go as they are: they have their
+ * checksums. SG_IO: the caller's failed write (I-11). */
+MUST_USE enum sg_err memtable_write(const struct memtable *m, struct kv *kv, struct kv_txn *txn);
+
+#endif
