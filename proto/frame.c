@@ -7,7 +7,7 @@
 
 #define FIELD_MESSAGES 15
 
-_Static_assert((int)MESSAGE_JOIN + 1 == (int)SHARDGATE__V1__MESSAGE__BODY_JOIN,
+_Static_assert((int)MESSAGE_SLEEP + 1 == (int)SHARDGATE__V1__MESSAGE__BODY_SLEEP,
                "a body's number is its kind plus one");
 
 #define TABLE(name, type, ...)                                                                         \
@@ -269,6 +269,23 @@ static const struct wire_field join_fields[] = {
 };
 TABLE(join, message_join, .is_input = true);
 
+static const struct wire_field beat_fields[] = {
+    {1, WIRE_U32, offsetof(struct message_beat, lane), 0, LANES_MAX - 1},
+    {2, WIRE_U64, offsetof(struct message_beat, epoch), 1, UINT64_MAX},
+};
+TABLE(beat, message_beat, .is_input = true);
+
+#define SLEEP_AT(member) offsetof(struct message_sleep, member)
+static const struct wire_field sleep_fields[] = {
+    {1, WIRE_ENUM, SLEEP_AT(kind), SLEEP_ORDER, SLEEP_KINDS - 1},
+    {2, WIRE_U64, SLEEP_AT(term), 0, UINT64_MAX},
+    {3, WIRE_U64, SLEEP_AT(index), 0, UINT64_MAX},
+    {4, WIRE_U64, SLEEP_AT(round), 0, UINT64_MAX},
+    {5, WIRE_U32, SLEEP_AT(beat.lane), 0, LANES_MAX - 1},
+    {6, WIRE_U64, SLEEP_AT(beat.epoch), 0, UINT64_MAX},
+};
+TABLE(sleep, message_sleep, .is_input = true);
+
 #define MESSAGE_AT(member) offsetof(struct message, member)
 #define BODY(which, name)                                                                         \
     {                                                                                             \
@@ -291,6 +308,8 @@ static const struct wire_field message_fields[] = {
     BODY(MESSAGE_READ, read),
     BODY(MESSAGE_KEPT, kept),
     BODY(MESSAGE_JOIN, join),
+    BODY(MESSAGE_BEAT, beat),
+    BODY(MESSAGE_SLEEP, sleep),
 };
 TABLE(message, message, .is_input = true);
 

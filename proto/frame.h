@@ -44,6 +44,8 @@ enum message_kind {
     MESSAGE_READ,    /* Is the sender's term still the receiver's? */
     MESSAGE_KEPT,    /* The bytes of a sealed file, asked for or sent. */
     MESSAGE_JOIN,    /* The leader's: take part in this group. */
+    MESSAGE_BEAT,    /* A lane's, in place of the heartbeats of its groups that sleep. */
+    MESSAGE_SLEEP,   /* A group falls asleep, or wakes. */
     MESSAGE_KINDS
 };
 
@@ -238,6 +240,27 @@ struct message_join {
     uint64_t term, index;
 };
 
+/* No replica that fell asleep on this lane of the sender under this epoch has stopped (shard/engine/sleep.c). */
+struct message_beat {
+    uint32_t lane;
+    uint64_t epoch;
+};
+
+/* Numbers are on the wire: append only. */
+enum sleep_kind {
+    SLEEP_ORDER = 1, /* The leader's: the log ends here, and all of it is committed. */
+    SLEEP_AGREED,    /* The sender has it, and sleeps. */
+    SLEEP_WAKE,      /* To the leader: the sender has woken, and wants heartbeats. */
+    SLEEP_KINDS
+};
+
+struct message_sleep {
+    enum sleep_kind kind;
+    uint64_t term, index;
+    uint64_t round;           /* Of the order. */
+    struct message_beat beat; /* That stands for the sender while it sleeps. */
+};
+
 struct message {
     enum message_kind kind;
     uint64_t group; /* 0: the catalog, or none for node messages. */
@@ -257,6 +280,8 @@ struct message {
         struct message_read read;
         struct message_kept kept;
         struct message_join join;
+        struct message_beat beat;
+        struct message_sleep sleep;
     };
 };
 

@@ -161,6 +161,9 @@
 /* Payments of a file that the bank has rejected go with the next one. */
 #define LEVEL_REQUEUE 2u
 
+/* Groups with nothing to do sleep. */
+#define LEVEL_SLEEP 2u
+
 /* The first program that speaks a level, "0.2.0"; NULL: not known to this one. */
 const char *level_program(uint32_t level);
 

@@ -61,6 +61,9 @@
 #define INDEX_AHEAD_MAX (1ull << 48)
 #define ELECTION_TIMEOUT_MS 1200
 #define HEARTBEAT_MS 200
+#define SLEEP_MAX_MS 120000ull /* A group that sleeps has a heartbeat after this time all the same; */
+#define SLEEP_ENDS_MAX 64      /* so many of a lane at a time. */
+#define SLEEP_SWEEP_GROUPS 128 /* Asked in one turn whether they may sleep on. */
 /* Replicas of a group with news compare their states, if nobody waits for it. */
 #define COMPARE_EVERY_MS 1000
 #define SCRUB_EVERY_MS 600000 /* All rows of a group are counted about so often, */

@@ -86,7 +86,7 @@ DEFINED_ABOVE = "verbs_table verb_view_of".split()
 # Files of one directory from the bottom up: each calls only those before it, so that
 # no two of them have to be understood together.
 ORDERED = {
-    "shard/engine": """heap cache trail guards applied_row base conf copy verify refound persist send read scrub compare salvage join rebuild apply snapshot_take install snapshot_send
+    "shard/engine": """heap cache trail guards applied_row base conf copy verify refound persist send sleep read scrub compare salvage join rebuild apply snapshot_take install snapshot_send
         snapshot_recv timer turn recv propose member load group""".split(),
 }
 

@@ -293,8 +293,9 @@ static bool waits_for_flush(const struct group *g, uint64_t last)
 static bool may_wait(const struct group *g)
 {
     const struct cache_entry *first = cache_get(&g->cache, g->ran + 1);
-    return g->raft.state == RAFT_FOLLOWER && !g->o.is_acted_on && g->compare.question.index == 0 &&
-           g->waiting.head == NULL && writer_has_journal(g->o.writer) != NULL && first != NULL &&
+    return g->raft.state == RAFT_FOLLOWER && !g->o.is_acted_on && !group_is_asleep(g) &&
+           g->compare.question.index == 0 && g->waiting.head == NULL &&
+           writer_has_journal(g->o.writer) != NULL && first != NULL &&
            g->commit - g->ran < APPLY_ENTRIES_MAX / 2 &&
            first->size * (g->commit - g->ran) < APPLY_GATHER_BYTES &&
            loop_now_ms(g->o.loop) < g->apply_ms + APPLY_GATHER_MS;
@@ -340,12 +341,10 @@ void apply_start(struct group *g)
 static uint64_t lowest_match(const struct group *g)
 {
     uint64_t lowest = UINT64_MAX;
-    uint64_t now = loop_now_ms(g->o.loop);
     for (size_t i = 0; i < g->peers_count && g->raft.state == RAFT_LEADER; i++) {
         const struct peer *p = &g->peers[i];
         raft_index match = 0;
-        if (p->heard_ms + g->o.election_timeout_ms > now &&
-            raft_match_index(&g->raft, p->node, &match) == 0 && match < lowest) {
+        if (peer_is_heard(g, p) && raft_match_index(&g->raft, p->node, &match) == 0 && match < lowest) {
             lowest = match;
         }
     }

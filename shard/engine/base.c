@@ -114,6 +114,14 @@ struct peer *group_peer(struct group *g, uint64_t node)
     return p;
 }
 
+bool peer_is_heard(const struct group *g, const struct peer *p)
+{
+    if (p == NULL || g->sleep.list != NULL) {
+        return p != NULL && p->beat.epoch != 0;
+    }
+    return p->heard_ms != 0 && p->heard_ms + g->o.election_timeout_ms > loop_now_ms(g->o.loop);
+}
+
 void proposal_push(struct proposal_list *list, struct proposal *p)
 {
     p->next = NULL;
@@ -169,11 +177,9 @@ bool role_can_pass(struct group *g)
     for (unsigned i = 0; i < g->raft.configuration.n; i++) {
         const struct raft_server *server = &g->raft.configuration.servers[i];
         const struct peer *p = server->id == g->o.node ? NULL : group_peer(g, server->id);
-        bool is_heard =
-            p != NULL && p->heard_ms != 0 && p->heard_ms + g->o.election_timeout_ms > loop_now_ms(g->o.loop);
         if (server->role == RAFT_VOTER) {
             voters++;
-            electors += server->id == g->o.node || (is_heard && !p->rebuilding) ? 1 : 0;
+            electors += server->id == g->o.node || (peer_is_heard(g, p) && !p->rebuilding) ? 1 : 0;
         }
     }
     return electors > voters / 2;

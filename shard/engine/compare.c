@@ -150,11 +150,6 @@ static void renew(struct group *g)
     }
 }
 
-static bool is_heard(const struct group *g, const struct peer *p)
-{
-    return p->heard_ms != 0 && p->heard_ms + g->o.election_timeout_ms > loop_now_ms(g->o.loop);
-}
-
 /* NULL: the server is this replica, or nothing was ever heard of it. */
 static struct peer *peer_of(struct group *g, const struct raft_server *server)
 {
@@ -170,7 +165,7 @@ static struct peer *peer_of(struct group *g, const struct raft_server *server)
  * say that it has them: until then it counts for no election (role_can_pass()). */
 static bool is_behind(const struct group *g, const struct peer *p)
 {
-    return is_heard(g, p) && (p->compared.same_index < g->ran || p->distrusted || p->rebuilding);
+    return peer_is_heard(g, p) && (p->compared.same_index < g->ran || p->distrusted || p->rebuilding);
 }
 
 static void ask_all(struct group *g)
@@ -413,7 +408,7 @@ static bool has_other(const struct group *g, uint64_t node)
     bool any = node != g->o.node;
     for (size_t i = 0; i < g->peers_count; i++) {
         const struct peer *p = &g->peers[i];
-        any = any || (p->node != node && is_heard(g, p) && !p->rebuilding && !p->distrusted);
+        any = any || (p->node != node && peer_is_heard(g, p) && !p->rebuilding && !p->distrusted);
     }
     return any;
 }
@@ -435,7 +430,7 @@ enum sg_err group_distrust(struct group *g, uint64_t node, const char *reason)
     if (!is_replica || (node != g->o.node && p == NULL)) {
         return SG_INVALID;
     }
-    if ((p != NULL && !is_heard(g, p)) || !has_other(g, node)) {
+    if ((p != NULL && !peer_is_heard(g, p)) || !has_other(g, node)) {
         return SG_UNAVAILABLE;
     }
     renew(g);
@@ -443,6 +438,7 @@ enum sg_err group_distrust(struct group *g, uint64_t node, const char *reason)
         group_rows_lost(g, "an operator distrusts its rows: %s", reason);
     } else if (!p->rebuilding) {
         p->distrusted = true;
+        group_wake(g);
         ask_all(g);
         compare_look(g);
     }

@@ -169,6 +169,20 @@ struct peer {
     bool is_new;     /* And never had any. */
     bool distrusted; /* By a person; until it says that it wants our rows. */
     struct snapshot_sender *sender;
+    struct message_beat beat; /* That stands for it, since it has agreed to sleep; epoch 0: none does. */
+};
+
+/* sleep.c */
+struct sleep {
+    struct sleepers *list; /* NULL: it is awake. */
+    struct group *before, *behind;
+    uint64_t since_ms;
+    uint64_t epoch;           /* Of the own lane, then; 0: it has never slept. */
+    uint64_t leader;          /* Of a follower: who has ordered it, */
+    struct message_beat beat; /* and what stands for that one. */
+    uint64_t round;           /* Of a leader: its last order, */
+    bool is_ordering;         /* since which nothing has happened. */
+    bool is_relied_on;        /* Another replica may sleep because this one is there. */
 };
 
 struct role {
@@ -202,7 +216,7 @@ struct group {
 
     /* Time. The group's clock is the loop's plus clock_ahead_ms. */
     struct task timer;
-    uint64_t clock_ahead_ms;
+    int64_t clock_ahead_ms;   /* Less than 0: it has slept. */
     uint64_t timer_at_ms;     /* Loop time the timer is armed for. */
     uint64_t last_timeout_ms; /* Loop time; 0: never fired. */
     uint64_t hurry_until_ms;  /* A leader was lost for certain: pre-votes are repeated soon. */
@@ -245,6 +259,7 @@ struct group {
     struct reads reads;
     struct removal removal;
     struct rebuild rebuild;
+    struct sleep sleep;
 
     /* A log that was lost (salvage.c): of entries up to loss_last, 0: nothing is missing. */
     uint64_t loss_last, loss_term;
@@ -297,6 +312,8 @@ bool group_job_ok(struct group_job *job, enum sg_err err);
 void group_job_end(struct group *g);
 /* The peer's slot; made when it is new and there is room, else NULL. */
 struct peer *group_peer(struct group *g, uint64_t node);
+/* Of a leader: has the peer answered within an election timeout, or does a beat stand for it? */
+bool peer_is_heard(const struct group *g, const struct peer *p);
 void proposal_push(struct proposal_list *list, struct proposal *p);
 struct proposal *proposal_pop(struct proposal_list *list);
 uint64_t role_leader(const struct group *g);
@@ -346,6 +363,17 @@ void send_hold(struct group *g, uint64_t peer, const struct message *m);
 /* Send, in order, what the gate lets through. */
 void send_held(struct group *g);
 void send_drop(struct group *g);
+
+/* --- sleep.c -------------------------------------------------------------- */
+
+/* Before each step. */
+void sleep_step(struct group *g, const struct raft_event *e);
+/* Behind a leader's TIMEOUT, and so behind its heartbeats: if there is nothing to do, all replicas are to sleep. */
+void sleep_order(struct group *g);
+void sleep_receive(struct group *g, uint64_t from, const struct message_sleep *m);
+/* A group that sleeps wakes, if it has a reason. */
+void sleep_look(struct group *g);
+void sleep_stop(struct group *g);
 
 /* --- read.c --------------------------------------------------------------- */
 

@@ -215,7 +215,6 @@ err_after_read:
 
 static void status_replica(const struct group *g, const struct raft_server *server, struct group_replica *out)
 {
-    uint64_t now = loop_now_ms(g->o.loop);
     raft_index match = 0;
     bool leads = g->raft.state == RAFT_LEADER;
     out->node = server->id;
@@ -230,7 +229,7 @@ static void status_replica(const struct group *g, const struct raft_server *serv
     for (size_t i = 0; i < g->peers_count; i++) {
         const struct peer *p = &g->peers[i];
         if (leads && p->node == server->id) {
-            out->is_recent = p->heard_ms != 0 && p->heard_ms + g->o.election_timeout_ms > now;
+            out->is_recent = peer_is_heard(g, p);
             out->installing = p->sender != NULL;
             out->is_rebuilding = p->rebuilding || p->distrusted;
             out->is_new = p->rebuilding && p->is_new;
@@ -252,6 +251,7 @@ void group_status(const struct group *g, struct group_status *out)
         .is_leader = !g->stopped && g->raft.state == RAFT_LEADER,
         .is_ready = role_is_ready(g),
         .is_changing = g->raft.configuration_uncommitted_index != 0 || member_is_catching_up(g),
+        .is_asleep = group_is_asleep(g),
         .stopped = g->stopped,
         .failed = g->failed,
         .why = g->why != NULL           ? g->why

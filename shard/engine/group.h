@@ -16,6 +16,7 @@
 #include "proto/frame.h"
 #include "proto/base/logger.h"
 #include "proto/base/loop.h"
+#include "shard/engine/sleep.h"
 #include "shard/machine.h"
 #include "shard/transport.h"
 #include "storage/writer.h"
@@ -42,8 +43,9 @@ struct group_options {
     const char *spool_dir;              /* For large snapshots; NULL: memory only. */
     _Atomic uint32_t *snapshot_senders; /* Running on this node, of all lanes; <= SNAPSHOT_SENDERS_MAX. */
     struct rows_memory *memory;         /* Of the lane, for as long as its writer; NULL: none. */
-    bool is_acted_on;                   /* Each replica acts on what is applied: it is committed at once. */
-    struct group_stored *stored;        /* Read before, on another thread; NULL: group_open() reads it. */
+    struct dormitory *dormitory; /* Of the lane, for as long as the group runs; NULL: it never sleeps. */
+    bool is_acted_on;            /* Each replica acts on what is applied: it is committed at once. */
+    struct group_stored *stored; /* Read before, on another thread; NULL: group_open() reads it. */
 };
 
 /* libraft allocates by proto/base/mem.h from here on: by itself it is left half
@@ -310,6 +312,7 @@ struct group_status {
     bool is_leader;     /* libraft's state. */
     bool is_ready;      /* Leader with an entry of its own term applied. */
     bool is_changing;   /* A change of replicas is not decided, or one catches up. */
+    bool is_asleep;     /* shard/engine/sleep.c */
     bool stopped;       /* Damaged or broken: see why. */
     enum sg_err failed; /* SG_OK unless it stopped by itself. */
     const char *why;

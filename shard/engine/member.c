@@ -87,8 +87,7 @@ static enum sg_err submit_change(struct group *g, enum group_change change, uint
 
 static bool is_heard(struct group *g, uint64_t node)
 {
-    const struct peer *p = group_peer(g, node);
-    return p != NULL && p->heard_ms != 0 && p->heard_ms + g->o.election_timeout_ms > loop_now_ms(g->o.loop);
+    return peer_is_heard(g, group_peer(g, node));
 }
 
 /* libraft looks at nothing here: what must hold was asked for before. */

@@ -229,6 +229,8 @@ static bool is_absurd(const struct group *g, const struct message *m)
         term = m->compare.term;
         index = m->compare.index;
         break;
+    case MESSAGE_SLEEP: /* It counts only when its term and index are ours. */
+    case MESSAGE_BEAT:
     case MESSAGE_NONE:
     case MESSAGE_HELLO:
     case MESSAGE_NODE_STATUS:
@@ -307,7 +309,12 @@ void group_receive(struct group *g, uint64_t from, const struct message *m)
             turn_tell_committed(g, m->compare.index);
             group_later(g);
         }
+        sleep_look(g);
         break;
+    case MESSAGE_SLEEP:
+        sleep_receive(g, from, &m->sleep);
+        break;
+    case MESSAGE_BEAT:
     case MESSAGE_NONE:
     case MESSAGE_HELLO:
     case MESSAGE_NODE_STATUS:

@@ -3,7 +3,7 @@
 
 uint64_t timer_clock_ms(struct group *g)
 {
-    return loop_now_ms(g->o.loop) + g->clock_ahead_ms;
+    return loop_now_ms(g->o.loop) + (uint64_t)g->clock_ahead_ms;
 }
 
 static bool is_hurried(const struct group *g, uint64_t now)
@@ -21,8 +21,8 @@ static void hurry(struct group *g, uint64_t now, uint64_t pause_ms)
 /* When libraft wants its TIMEOUT, in loop time. */
 static uint64_t wanted_ms(const struct group *g)
 {
-    uint64_t timeout = raft_timeout(&g->raft);
-    return timeout > g->clock_ahead_ms ? timeout - g->clock_ahead_ms : 0;
+    int64_t at_ms = (int64_t)raft_timeout(&g->raft) - g->clock_ahead_ms;
+    return at_ms > 0 ? (uint64_t)at_ms : 0;
 }
 
 /* Jump the group's clock forward so that an election timeout ends at at_ms. */
@@ -30,7 +30,7 @@ static void hasten(struct group *g, uint64_t at_ms)
 {
     uint64_t wanted = wanted_ms(g);
     if (wanted > at_ms) {
-        g->clock_ahead_ms += wanted - at_ms;
+        g->clock_ahead_ms += (int64_t)(wanted - at_ms);
     }
 }
 
@@ -57,6 +57,9 @@ static uint64_t due_ms(struct group *g, uint64_t now)
 /* Lazily: a timer that rings too early looks again. */
 void timer_update(struct group *g)
 {
+    if (group_is_asleep(g)) {
+        return;
+    }
     uint64_t now = loop_now_ms(g->o.loop);
     uint64_t due = due_ms(g, now);
     if (g->timer.armed && g->timer_at_ms <= due) {
@@ -80,6 +83,9 @@ static void forget_leader(struct group *g)
 
 bool timer_is_due(struct group *g, bool stored)
 {
+    if (group_is_asleep(g)) {
+        return false;
+    }
     uint64_t now = loop_now_ms(g->o.loop);
     bool must_wait = is_hurried(g, now) && must_wait_for_writes(g);
     /* What it waited for is there, however little time has passed since it was due. */
@@ -153,6 +159,7 @@ void group_peer_lost(struct group *g, uint64_t node, bool likeliest)
         return;
     }
     uint64_t now = loop_now_ms(g->o.loop);
+    sleep_step(g, &(struct raft_event){.type = RAFT_TIMEOUT});
     forget_leader(g);
     g->lost_ms = now;
     g->lost_node = node;

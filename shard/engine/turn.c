@@ -61,6 +61,8 @@ static void follow_role(struct group *g, unsigned state, const struct role *befo
                         g->last_index, now_ms - g->lost_ms);
         }
     }
+    /* Its leader has spoken to a follower, and so is awake; another leader wakes all that slept by this one. */
+    g->sleep.is_relied_on = g->sleep.is_relied_on && (leads || role_leader(g) == 0);
     if (now_ms < g->stragglers_until_ms) {
         timer_ignore_straggler(g);
     }
@@ -140,6 +142,7 @@ static int step(struct group *g, struct event *e)
     struct raft_update u;
     CHECK(!g->stopped);
     CHECK(!g->is_stepping);
+    sleep_step(g, &e->raft);
     g->is_stepping = true;
     unsigned state = g->raft.state;
     struct role before = role_now(g);
@@ -271,6 +274,7 @@ static uint64_t step_what_is_due(struct group *g)
     if (!g->stopped && timer_is_due(g, stored)) {
         struct event e = {.raft.type = RAFT_TIMEOUT};
         (void)turn_step(g, &e);
+        sleep_order(g);
     }
     return installed;
 }
@@ -353,6 +357,7 @@ void turn_stop(struct group *g)
     loop_cancel(g->o.loop, &g->timer);
     loop_cancel(g->o.loop, &g->compare.timer);
     loop_cancel(g->o.loop, &g->reads.timer);
+    sleep_stop(g);
     scrub_stop(g);
     rebuild_stop(g);
     send_drop(g);
@@ -369,6 +374,7 @@ void turn_run(struct task *task)
     uint64_t installed = 0;
     g->jobs_count++; /* A callback must not find the group idle and free it. */
     if (!g->stopped) {
+        sleep_look(g);
         installed = step_what_is_due(g);
     }
     if (!g->stopped && g->rebuild.is_on) {

@@ -156,6 +156,7 @@ struct group_options lane_group_options(struct lane *l, uint64_t group)
         .spool_dir = o->spool_dir,
         .snapshot_senders = l->snapshot_senders,
         .memory = &l->memory,
+        .dormitory = group < LANE_GUESTS ? NULL : l->dormitory,
     };
 }
 
@@ -217,6 +218,9 @@ static void level_run(struct task *t)
     l->level = order->level;
     memcpy(l->level_program, order->program, sizeof l->level_program);
     lane_journal_look(l);
+    if (l->level >= LEVEL_SLEEP && !l->leaving) {
+        dormitory_begin(l->dormitory);
+    }
     for (size_t i = 0; !l->leaving && i < l->slots_count; i++) {
         if (l->slots[i]->shard != NULL) {
             shard_settings_changed(l->slots[i]->shard);
@@ -330,6 +334,10 @@ void lane_message(struct lane *l, uint64_t from, const struct message *m)
     struct lane_slot *s;
     bool is_leaders = m->kind == MESSAGE_APPEND_ENTRIES || m->kind == MESSAGE_SNAPSHOT_CHUNK;
 
+    if (m->kind == MESSAGE_BEAT) {
+        dormitory_hear(l->dormitory, from, &m->beat);
+        return;
+    }
     if (m->group < LANE_GUESTS) {
         l->guests_heard_ms[m->group] = is_leaders ? loop_now_ms(l->loop) : l->guests_heard_ms[m->group];
         if (l->guests[m->group] != NULL) {
@@ -394,6 +402,7 @@ static void lost_run(struct task *t)
 void lane_peer_up(struct lane *l, uint64_t peer)
 {
     l->linked[peer - 1] = true;
+    dormitory_link(l->dormitory, peer, true);
     l->linked_ms[peer - 1] = loop_now_ms(l->loop);
     l->spread_ms = l->linked_ms[peer - 1];
     l->peer_leaves[peer - 1] = false;
@@ -407,6 +416,7 @@ void lane_peer_leaving(struct lane *l, uint64_t peer)
 void lane_peer_down(struct lane *l, uint64_t peer)
 {
     l->linked[peer - 1] = false;
+    dormitory_link(l->dormitory, peer, false);
     l->peer_leaves[peer - 1] = false;
     guests_peer_lost(l, peer);
     for (size_t i = 0; i < l->lost_count; i++) {
@@ -524,4 +534,10 @@ void lane_init(struct lane *l, const struct lane_owner *owner, unsigned number)
                                                     .self = owner->self->id,
                                                     .identity = owner->identity});
     l->transport = outbox_transport(l->outbox);
+    l->dormitory =
+        dormitory_new(&(struct dormitory_options){.loop = l->loop,
+                                                  .transport = &l->transport,
+                                                  .lane = number,
+                                                  .heartbeat_ms = l->options->heartbeat_ms,
+                                                  .election_timeout_ms = l->options->election_timeout_ms});
 }

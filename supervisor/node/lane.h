@@ -169,6 +169,7 @@ struct lane {
     struct disk *journal;          /* NULL: this lane has none. */
     struct writer_job journal_job; /* Notes in the store that there is one. */
     struct outbox *outbox;
+    struct dormitory *dormitory;
     struct transport transport;
     _Atomic uint32_t *snapshot_senders; /* Running on the node. */
     struct rows_memory memory;          /* Its writer's. */

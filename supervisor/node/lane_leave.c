@@ -53,6 +53,7 @@ static void stop_all(struct lane *l)
             group_stop(l->guests[i]);
         }
     }
+    dormitory_end(l->dormitory);
     bank_cancel(l->bank);
     l->events.stopped(l->impl, l);
     l->leaving_stopped = true;
@@ -98,6 +99,7 @@ void lane_halt(struct lane *l)
 {
     loop_cancel(l->loop, &l->tick);
     loop_cancel(l->loop, &l->lost);
+    dormitory_end(l->dormitory);
 }
 
 void lane_release(struct lane *l)
@@ -110,6 +112,7 @@ void lane_release(struct lane *l)
         mem_free(l->slots[i]);
     }
     mem_free(l->slots);
+    dormitory_free(l->dormitory);
     outbox_free(l->outbox);
     writer_free(l->writer);
     arena_release(&l->memory.arena);

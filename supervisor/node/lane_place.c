@@ -140,6 +140,7 @@ static bool is_counted_on(struct lane_slot *s)
         return false;
     }
     if (s->shard != NULL) {
+        group_wake(shard_group(s->shard)); /* A leader that has sent it away says nothing more to it. */
         group_status(shard_group(s->shard), &status);
     }
     bool is_heard = !status.stopped && status.leader != 0;

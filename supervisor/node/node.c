@@ -337,6 +337,7 @@ static struct lane *message_lane(struct node *n, uint64_t from, const struct mes
     case MESSAGE_COMPARE:
     case MESSAGE_READ:
     case MESSAGE_KEPT:
+    case MESSAGE_SLEEP:
         return node_lane_of(n, m->group);
     case MESSAGE_JOIN:
         if (m->group < LANE_GUESTS) {
@@ -344,6 +345,8 @@ static struct lane *message_lane(struct node *n, uint64_t from, const struct mes
             return NULL;
         }
         return node_lane_of(n, m->group);
+    case MESSAGE_BEAT: /* For every lane. */
+        return &n->lanes[0];
     case MESSAGE_HELLO:
     case MESSAGE_NONE:
     case MESSAGE_KINDS:
@@ -379,7 +382,8 @@ static void frame_reader_run(struct task *t)
         const struct message *m = &f->messages[i];
         if (m->kind == MESSAGE_FORWARD_REPLY
                 ? (m->forward_reply.request_id % LANES_MAX) % n->options.lanes_count == r->lane->number
-                : m->kind != MESSAGE_NONE && node_lane_of(n, m->group) == r->lane) {
+                : m->kind == MESSAGE_BEAT ||
+                      (m->kind != MESSAGE_NONE && node_lane_of(n, m->group) == r->lane)) {
             group_message(n, r->lane, f->from, m);
         }
     }
@@ -461,6 +465,9 @@ static bool frame_dispatch(struct node *n, const struct frame *f, bool *wanted, 
         *proved = true;
         n->members[f->from - 1].heard_ms = now;
         l = message_lane(n, f->from, m);
+        for (size_t lane = 1; m->kind == MESSAGE_BEAT && lane < n->options.lanes_count; lane++) {
+            any = wanted[lane] = true;
+        }
         if (l == &n->lanes[0]) {
             group_message(n, l, f->from, m);
         } else if (l != NULL) {

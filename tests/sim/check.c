@@ -323,6 +323,7 @@ static void lane_queues(struct sim_host *h, const struct lane *l)
 
 void check_queues(struct sim *s)
 {
+    check_sleep(s);
     for (unsigned i = 0; i < s->plan.nodes; i++) {
         struct sim_host *h = &s->hosts[i];
         for (unsigned k = 0; h->up && k < h->lanes_count; k++) {

@@ -49,6 +49,7 @@ struct truth {
 
 /* A replica as it was after the last event. */
 struct replica {
+    uint64_t overslept_us; /* Since then it sleeps though it has a reason to wake; 0: it does not. */
     struct group *group;
     uint64_t commit, applied, last_index, last_term, term, installed;
     uint64_t rebuilds;
@@ -95,6 +96,11 @@ void conf_appended(struct sim_host *h, unsigned number, struct group *g, uint64_
                    const struct found *f);
 /* libraft's configurations against the log. */
 void conf_look(struct sim_host *h, unsigned number, struct group *g);
+
+/* --- check_sleep.c ------------------------------------------------------------------------- */
+
+/* Often. */
+void check_sleep(struct sim *s);
 
 /* --- rot.c ---------------------------------------------------------------------------------- */
 

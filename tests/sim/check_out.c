@@ -65,6 +65,10 @@ static void message_look(struct sim_host *h, uint64_t to, const struct message *
     case MESSAGE_READ:
         says_durable(h, m->group, m->read.term, 0, 0);
         break;
+    case MESSAGE_SLEEP:
+        says_durable(h, m->group, m->sleep.term, 0, m->sleep.kind == SLEEP_WAKE ? 0 : m->sleep.index);
+        break;
+    case MESSAGE_BEAT:
     case MESSAGE_NONE:
     case MESSAGE_SNAPSHOT_CHUNK:
     case MESSAGE_SNAPSHOT_ACK:

@@ -441,6 +441,7 @@ static const char *invariant_words(const char *number)
         {"R-6", "an answer shows what was told before the question"},
         {"L-1", "when all faults have healed everything due goes out"},
         {"L-4", "a call of the client library ends when its time is over"},
+        {"L-6", "a group that sleeps does nothing later than it would have done awake"},
         {"L-5", "a drained node leads nothing, as soon as others can lead it"},
         {"L-3", "no loop turn asks more of the store, however much is in it"},
         {"L-2", "a cluster nobody asks for anything is quiet"},

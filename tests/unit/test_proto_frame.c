@@ -74,6 +74,8 @@ static const struct message messages[] = {
     {.kind = MESSAGE_COMPARE, .group = 1, .compare = {COMPARE_ANSWER, 1, 2, 3, UINT64_MAX, true}},
     {.kind = MESSAGE_READ, .group = 231380104, .read = {3, UINT64_MAX, true}},
     {.kind = MESSAGE_KEPT, .group = 231380104, .kept = {UINT64_MAX, 94, 940, TEXT("101 231380104"), true}},
+    {.kind = MESSAGE_BEAT, .beat = {LANES_MAX - 1, UINT64_MAX}},
+    {.kind = MESSAGE_SLEEP, .group = 231380104, .sleep = {SLEEP_AGREED, 2, 3, 4, {5, 6}}},
     {.kind = MESSAGE_JOIN, .group = 231380104, .join = {1, 2, UINT64_MAX}},
     {.kind = MESSAGE_NODE_STATUS,
      .node_status = {.started_ms = 1, .placings = placings, .placings_count = 2}},
@@ -255,6 +257,14 @@ static void assert_message_equal(const struct message *a, const struct message *
         return;
     case MESSAGE_KEPT:
         assert_kept_equal(&a->kept, &b->kept);
+        return;
+    case MESSAGE_BEAT:
+        assert_true(a->beat.lane == b->beat.lane && a->beat.epoch == b->beat.epoch);
+        return;
+    case MESSAGE_SLEEP:
+        assert_true(a->sleep.kind == b->sleep.kind && a->sleep.term == b->sleep.term);
+        assert_true(a->sleep.index == b->sleep.index && a->sleep.round == b->sleep.round);
+        assert_true(a->sleep.beat.lane == b->sleep.beat.lane && a->sleep.beat.epoch == b->sleep.beat.epoch);
         return;
     case MESSAGE_JOIN:
         assert_true(a->join.version == b->join.version && a->join.term == b->join.term);
