@@ -68,7 +68,7 @@ static bool follow(struct configure *c)
     windows_settings_changed(c->windows);
     windows_go_on(c->windows);
     duty_wake(c->env, DUTY_SEALING | DUTY_UPLOADS | DUTY_RETRY | DUTY_SUBMIT | DUTY_SCREENING | DUTY_HOOKS |
-                          DUTY_INBOUND);
+                          DUTY_INBOUND | DUTY_REKEY);
     return true;
 }
 

@@ -91,6 +91,7 @@ static void work_done(struct work *work)
         }
         if (w->err == SG_NOTFOUND) {
             r->done = w->key;
+            rekey_look(r); /* A newer key may have come meanwhile, and found us busy. */
         } else if (w->err != SG_OK) {
             duty_judge(r->env, w->err, sg_err_text(w->err));
             try_again(r, sg_err_text(w->err));

@@ -56,10 +56,41 @@ static void test_waits_for_a_rekey(void **state)
     world_free(w);
 }
 
+static void bring_key(struct world_leader *l, struct keyring *keys, uint32_t number)
+{
+    const uint8_t secret[KEY_SIZE] = {(uint8_t)number};
+    keyring_add(keys, number, secret);
+    keyring_want(keys, number);
+    duty_wake(&l->duties.env, DUTY_REKEY);
+}
+
+/* The look that finds nothing left for one key says nothing of the next. */
+static void test_a_key_that_comes_during_the_last_look(void **state)
+{
+    struct world *w = world_new(1);
+    struct keyring *keys = keyring_new();
+    struct world_leader *l = world_elect(w);
+    (void)state;
+    l->duties.env.keys = keys;
+    bring_key(l, keys, 1);
+    world_run(w, 0);
+    test_loop_hold_done(w->t, WORKER_READ);
+    world_run(w, 1000);
+    assert_true(l->duties.rekey.busy);
+    bring_key(l, keys, 2);
+    world_run(w, 1000);
+    test_loop_release(w->t, WORKER_READ);
+    world_run(w, 1000);
+    assert_int_equal(l->duties.rekey.done, 2);
+    world_free(w);
+    keyring_free(keys);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_waits_for_the_rows),
-                                       cmocka_unit_test(test_waits_for_a_rekey)};
+                                       cmocka_unit_test(test_waits_for_a_rekey),
+                                       cmocka_unit_test(test_a_key_that_comes_during_the_last_look)};
     hash_init();
     logger_set_level(LOG_ERROR);
     return cmocka_run_group_tests(tests, NULL, NULL);
