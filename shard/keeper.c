@@ -34,6 +34,7 @@ struct keeper {
     uint64_t missing;
     uint64_t rekey_left;
     uint32_t keyed;
+    uint32_t newest; /* As in struct keeping, at the last look. */
     uint64_t blamed; /* The rows were given up for this file once: they are not to blame. */
     struct fetch fetch;
 };
@@ -286,6 +287,7 @@ static void build_done(struct work *work)
     }
     k->missing = f->missing;
     k->rekey_left = f->rekey_left;
+    k->newest = f->newest;
     k->keyed = k->rekey_left == 0 ? f->newest : 0;
     bool is_room = k->o.kv->ops->free_bytes(k->o.kv->impl) >= STORE_FREE_SPACE_MIN_BYTES;
     if (f->is_fetched && f->err != SG_INVALID && (f->err != SG_OK || !is_room)) {
@@ -553,6 +555,11 @@ uint64_t keeper_rekey_left(const struct keeper *k)
 uint32_t keeper_keyed(const struct keeper *k)
 {
     return k->keyed;
+}
+
+bool keeper_awaits_key(const struct keeper *k)
+{
+    return k->newest < keyring_wanted(k->o.keys);
 }
 
 void keeper_stop(struct keeper *k)

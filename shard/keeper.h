@@ -54,6 +54,9 @@ uint64_t keeper_missing(const struct keeper *k);
  * saw; and the key that it was when there were none of them; 0: there were. */
 uint64_t keeper_rekey_left(const struct keeper *k);
 uint32_t keeper_keyed(const struct keeper *k);
+/* As it last saw, the rows did not know of the newest key. Any payment may bring it there, and where nothing older is
+ * left no REKEY follows. */
+bool keeper_awaits_key(const struct keeper *k);
 void keeper_stop(struct keeper *k);
 /* Nothing of it is elsewhere. */
 bool keeper_is_idle(const struct keeper *k);

@@ -35,7 +35,7 @@ static void machine_applied(void *impl, uint64_t index)
     struct shard *s = impl;
     submitter_applied(&s->duties.submitter, index);
     duties_applied(&s->duties);
-    if (!s->stopped && atomic_exchange(&s->sealed, false)) {
+    if (!s->stopped && (atomic_exchange(&s->sealed, false) || keeper_awaits_key(s->keeper))) {
         keeper_look(s->keeper);
     }
     if (!s->stopped && atomic_exchange(&s->ended, false)) {

@@ -451,7 +451,8 @@ static void lane_tick(struct task *t)
             lowest = level != 0 && (lowest == 0 || level < lowest) ? level : lowest;
             missing += s->shard != NULL ? shard_files_missing(s->shard) : 0;
             rekey_left += s->shard != NULL ? shard_rekey_left(s->shard) : 0;
-            uint32_t own = s->shard != NULL ? shard_keyed(s->shard) : 0;
+            bool stores_nothing = s->stage == SLOT_IS_AWAY || s->stage == SLOT_AWAITS;
+            uint32_t own = s->shard != NULL ? shard_keyed(s->shard) : stores_nothing ? keyed : 0;
             keyed = own < keyed ? own : keyed;
             lane_slot_drill_tick(s);
             lane_slot_salvage(s);

@@ -6,6 +6,7 @@
 
 #include "storage/log.h"
 #include "supervisor/node/node_impl.h"
+#include "supervisor/node/node_keys.h"
 #include "tests/sim/check.h"
 #include "tests/sim/keys.h"
 
@@ -54,6 +55,23 @@ void keys_heal(struct sim *s)
 
 /* --- What is stored ------------------------------------------------------------------------- */
 
+/* What 'keys retire' waits for: also what the node has had once and has no more must not hold that up. */
+static bool node_says_so(struct sim_host *h, char *why, size_t why_size)
+{
+    struct message_node_status status = {.keyed = 0};
+    bool is_excused = !h->up || h->node->options.moved_by_hand;
+    for (unsigned number = 0; number <= h->sim->plan.shards; number++) {
+        is_excused = is_excused || check_is_excused(h, number);
+    }
+    if (is_excused) {
+        return true;
+    }
+    node_keys_tell(h->node, &status);
+    (void)snprintf(why, why_size, "%s says that it has encrypted with key %u, and key %u is in use", h->name,
+                   status.keyed, keyring_wanted(h->node->keys));
+    return status.keyed == keyring_wanted(h->node->keys);
+}
+
 bool keys_done(struct sim *s, char *why, size_t why_size)
 {
     for (unsigned i = 0; i < s->plan.nodes && s->plan.keys; i++) {
@@ -71,6 +89,9 @@ bool keys_done(struct sim *s, char *why, size_t why_size)
                                h->name, (unsigned long long)group, keyed, wanted);
                 return false;
             }
+        }
+        if (!node_says_so(h, why, why_size)) {
+            return false;
         }
     }
     return true;
