@@ -42,6 +42,7 @@ struct sim_bank {
     struct bank_file *files;
     struct bank_file *backup;
     bool has_backup;
+    uint64_t backup_us;
     bool broke_its_word;
     struct delivery *deliveries;
     struct bank_fact *facts;

@@ -144,11 +144,22 @@ void bank_purge(struct sim *s)
     }
 }
 
+/* What a push had left to be seen is no evidence any more, if the roll-back undoes it: a staged copy that had gone is there
+ * again, and a file that the bank had taken before anybody looked lies there again. */
+static void forget_evidence(struct sim_bank *b)
+{
+    for (struct delivery *d = b->deliveries; d != NULL; d = d->next) {
+        d->moved_us = d->moved_us < b->backup_us ? d->moved_us : 0;
+        d->whole_us = bank_lies_there(b->sim, d->name) ? d->whole_us : 0;
+    }
+}
+
 /* What comes again by the roll-back comes from the bank itself; what goes is
  * lost by it. */
 static void restore(struct sim_bank *b)
 {
     struct bank_file *now = b->files;
+    forget_evidence(b);
     b->files = b->backup;
     b->backup = NULL;
     b->has_backup = false;
@@ -179,6 +190,7 @@ void bank_backup(struct sim *s)
     if (!b->has_backup) {
         b->backup = files_copy(b->files);
         b->has_backup = true;
+        b->backup_us = s->now_us;
         return;
     }
     sim_trace(s, NULL, "bank # goes back to a backup", b->index, 0);

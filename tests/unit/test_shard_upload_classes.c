@@ -104,6 +104,21 @@ static void staging_purged(struct world *w)
     world_purge(w, BANK_STAGING);
 }
 
+/* The server is as it was before the rename. */
+static void rolled_back(struct world *w)
+{
+    char name[BANK_NAME_SIZE] = "";
+    for (size_t i = 0; i < WORLD_FILES_MAX; i++) {
+        const char *end = w->files[i].place == BANK_STAGING ? strstr(w->files[i].name, ".wit") : NULL;
+        if (end != NULL) {
+            (void)snprintf(name, sizeof name, "%.*s.part", (int)(end - w->files[i].name), w->files[i].name);
+        }
+    }
+    world_end_halves(w);
+    world_take(w);
+    world_put(w, BANK_STAGING, name, "as it was staged");
+}
+
 static void operator_cancels(struct world *w)
 {
     assert_int_equal(say(w, COMMAND_FILE_CANCEL, false, "x"), SG_OK);
@@ -164,6 +179,8 @@ static const struct {
      1, 0, 1},
     {"hold: half a rename, and the bank took F: T says that it was not sent", BANK_CLASS_HOLD,
      "upload.renamed", true, bank_takes, FILE_HOLD, 1, 0, 1},
+    {"hold: renamed, taken, and a roll-back brought T again", BANK_CLASS_HOLD, "upload.renamed", false,
+     rolled_back, FILE_HOLD, 1, 0, 1},
     {"hold: half a rename that copied half a file", BANK_CLASS_HOLD, "upload.renamed", true, half_written,
      FILE_HOLD, 0, 1, 1},
     {"hold: staging purged after the rename", BANK_CLASS_HOLD, "upload.renamed", false, staging_purged,
