@@ -122,13 +122,10 @@ static bool shard_is_raised(struct sim *s, unsigned number, char *why, size_t wh
     return false;
 }
 
+/* Also of a cluster that began at level 1 as a founder was not heard in time, and with a node whose disk is lost for good:
+ * its program says what it speaks. Keys, holds and lesser banks of the run need the level. */
 bool levels_raised_all(struct sim *s, char *why, size_t why_size)
 {
-    for (unsigned i = 0; i < s->plan.nodes; i++) {
-        if (s->hosts[i].lost && !s->plan.replace) {
-            return true; /* Nobody replaces it: the level may stay where it was. */
-        }
-    }
     for (unsigned i = 0; i < s->plan.nodes; i++) {
         struct sim_host *h = &s->hosts[i];
         if (h->lost || check_is_excused(h, 0)) {
