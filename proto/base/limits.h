@@ -348,6 +348,14 @@
 /* Log indexes and events of a recovered shard go on so much further: the old cluster has used the next ones,
  * in names at the bank among others. */
 #define RECOVERY_AWAY 1000000000ull
+/* A shard that is restored into its running cluster goes on behind the next multiple of so many terms. Half way between
+ * stands what is being removed or loaded: too far from either life to be believed by it, or to believe the new one. */
+#define RESTORE_TERMS 10000000000ull
+CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not hear each other");
+#define RESTORES_MAX 100000   /* Of one shard: its indexes stay within INDEX_AHEAD_MAX of an empty replica. */
+#define RESTORE_BEGINS_MAX 3  /* Times that one command begins to give a node the backup. */
+#define RESTORE_ASK_MS 2000   /* For each node to say what it has of a shard that is to be restored. */
+#define RESTORE_IDLE_MS 60000 /* Without another piece of the backup a node gives up those that it has. */
 #define RECOVERY_TRANSFERS 500   /* Of a shard that is recovered, held in one transaction. */
 #define SEAL_MEMBERS_MAX 10010   /* That one command names, and one row holds; */
 #define SEAL_NAMED_STEPS 4       /* usually those of so many steps, which each read that row. */

@@ -156,6 +156,12 @@ MUST_USE enum sg_err group_edit_end(struct group_edit *e, enum sg_err err);
 MUST_USE enum sg_err group_refound(struct kv *kv, struct kv_txn *txn, uint64_t id, uint64_t term,
                                    const uint64_t *nodes, size_t nodes_count);
 
+/* The group was restored, and goes on behind the term floor. Unless the store has a replica of that life (is_superseded is
+ * false then, and nothing was written), whatever it has or gets of the group is one that has lost its log and neither life
+ * believes, until group_remove() or log_forget(). Nobody runs it meanwhile. SG_CORRUPT, SG_IO. */
+MUST_USE enum sg_err group_supersede(struct kv *kv, struct kv_txn *txn, uint64_t id, uint64_t floor,
+                                     bool *is_superseded);
+
 /* Everything that the store has of a group: reads the whole log and checks every record of
  * it, which may take long. Any thread; nothing may write to the group meanwhile, nor
  * until group_open() has got it, which tells what was wrong, too. */

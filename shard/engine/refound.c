@@ -3,7 +3,8 @@
  * Raft promises nothing about entries that no majority has any more; somebody has to say which state counts. Once that is
  * said, all voters begin with that state, as the founders of a group begin with the same first entry: each majority has it
  * then, so whoever is elected has it, and nothing is committed that contradicts it. A replica of before can't take
- * part: it has another identity, and no node listens to it (supervisor/node/forming.c). */
+ * part: it has another identity, and no node listens to it (supervisor/node/forming.c). Where one group begins anew in a
+ * cluster that runs, it is its term that keeps such a replica out (supervisor/catalog/restore.c). */
 #include "shard/engine/engine.h"
 #include "shard/engine/guards.h"
 
@@ -83,4 +84,44 @@ enum sg_err group_refound(struct kv *kv, struct kv_txn *txn, uint64_t id, uint64
     err = group_edit_end(&e, log_mark_put(kv, txn, id, &mark));
     err = err == SG_OK ? log_hard_state_put(kv, txn, id, (struct log_hard_state){term, 0}) : err;
     return err;
+}
+
+/* The newest that any record tells of which can be read: the term's own may be what is damaged. */
+static enum sg_err term_known(struct kv *kv, struct kv_txn *txn, uint64_t id, uint64_t *out)
+{
+    struct log_hard_state hard_state = {0};
+    struct log_mark mark = {0};
+    struct log_loss loss = {0};
+    struct applied_row applied = {.term = 0};
+    struct rows rows;
+    rows_init(&rows, kv, txn, id);
+    const enum sg_err errs[] = {log_hard_state_get(kv, txn, id, &hard_state),
+                                log_mark_get(kv, txn, id, &mark), log_loss_get(kv, txn, id, &loss),
+                                applied_row_get(&rows, &applied)};
+    const uint64_t terms[] = {hard_state.term, mark.term, loss.term, applied.term};
+    rows_release(&rows);
+    *out = 0;
+    for (size_t i = 0; i < sizeof errs / sizeof errs[0]; i++) {
+        if (errs[i] != SG_OK && errs[i] != SG_NOTFOUND && errs[i] != SG_CORRUPT) {
+            return errs[i];
+        }
+        *out = errs[i] == SG_OK && terms[i] > *out ? terms[i] : *out;
+    }
+    return SG_OK;
+}
+
+enum sg_err group_supersede(struct kv *kv, struct kv_txn *txn, uint64_t id, uint64_t floor,
+                            bool *is_superseded)
+{
+    uint64_t term = 0;
+    CHECK(floor >= RESTORE_TERMS);
+    enum sg_err err = term_known(kv, txn, id, &term);
+    *is_superseded = term < floor;
+    if (err != SG_OK || !*is_superseded) {
+        return err;
+    }
+    const struct log_loss loss = {1, floor - RESTORE_TERMS / 2,
+                                  span_str("the shard was restored from a backup")};
+    err = log_hard_state_put(kv, txn, id, (struct log_hard_state){loss.term, LOG_VOTE_UNKNOWN});
+    return err == SG_OK ? log_loss_put(kv, txn, id, &loss) : err;
 }

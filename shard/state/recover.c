@@ -98,7 +98,9 @@ static enum sg_err hold_files(struct apply *a, struct recovery *x)
     struct file_row *files;
     size_t count = 0;
     enum sg_err err = state_files_open_work(a->rows, a->arena, &files, &count);
-    err = err == SG_OK ? leave_numbers(a, x->time_ms) : err;
+    for (uint64_t life = 0; err == SG_OK && life <= x->lives_between; life++) {
+        err = leave_numbers(a, x->time_ms);
+    }
     err = err == SG_OK ? proposals_reject(a, span_str("recovery")) : err;
     err = err == SG_OK ? requeue_stop(a) : err;
     for (size_t i = 0; err == SG_OK && i < count; i++) {

@@ -220,6 +220,7 @@ enum recovery_step {
 struct recovery {
     struct span why; /* "restored from ...": it stands before what a person has to ask. */
     int64_t time_ms;
+    uint64_t lives_between;    /* Times that it was restored since these rows, and has given out numbers. */
     enum recovery_step step;   /* 0 to begin with. */
     uint64_t after;            /* Goes on behind this transfer. */
     uint64_t files, transfers; /* That wait for a person now; added up. */
