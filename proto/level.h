@@ -161,6 +161,9 @@
 /* Payments of a file that the bank has rejected go with the next one. */
 #define LEVEL_REQUEUE 2u
 
+/* One shard is restored from a backup while its cluster runs. */
+#define LEVEL_RESTORE 2u
+
 /* The first program that speaks a level, "0.2.0"; NULL: not known to this one. */
 const char *level_program(uint32_t level);
 

@@ -8,7 +8,8 @@
 const char *operation_kind_name(enum operation_kind k)
 {
     static const char *const names[OPERATION_KINDS] = {
-        "", "replica add", "replica remove", "replica move", "nodes replace", "nodes add", "nodes remove"};
+        "",          "replica add",  "replica remove", "replica move", "nodes replace",
+        "nodes add", "nodes remove", "backup restore"};
     return (unsigned)k < OPERATION_KINDS ? names[k] : "";
 }
 
@@ -45,6 +46,9 @@ static const struct wire_field operation_fields[] = {
     {13, WIRE_SPAN, OPERATION_AT(reason), 0, REASON_SIZE_MAX},
     {14, WIRE_I64, OPERATION_AT(made_ms), 0, INT64_MAX},
     {15, WIRE_I64, OPERATION_AT(ended_ms), 0, INT64_MAX},
+    {16, WIRE_FIXED, OPERATION_AT(backup), 0, DIGEST_SIZE},
+    {17, WIRE_I64, OPERATION_AT(begun_ms), 0, INT64_MAX},
+    {18, WIRE_BOOL, OPERATION_AT(is_forced), 0, 1},
 };
 static const struct wire_message operation_message = {
     &shardgate__v1__operation_settings__descriptor,

@@ -3,6 +3,7 @@
 #ifndef PROTO_OPERATION_H
 #define PROTO_OPERATION_H
 
+#include "proto/base/hash.h"
 #include "proto/catalog.h"
 
 /* Numbers are stored: append only. */
@@ -11,8 +12,9 @@ enum operation_kind {
     OPERATION_REMOVE,
     OPERATION_MOVE,
     OPERATION_REPLACE,
-    OPERATION_JOIN,  /* A node comes, */
-    OPERATION_LEAVE, /* or goes. */
+    OPERATION_JOIN,    /* A node comes, */
+    OPERATION_LEAVE,   /* or goes. */
+    OPERATION_RESTORE, /* A shard comes back from a backup. */
     OPERATION_KINDS
 };
 const char *operation_kind_name(enum operation_kind k); /* "replica add" ..., "nodes replace" */
@@ -44,6 +46,10 @@ struct operation_settings {
     struct span by;           /* "user/alice" */
     struct span reason;
     int64_t made_ms, ended_ms; /* Unix time; 0: it has not ended. */
+    /* OPERATION_RESTORE: */
+    struct digest backup; /* Of its pieces (shard/restore.h). */
+    int64_t begun_ms;     /* Unix time; 0: it is approved, and nothing has happened to the shard yet. */
+    bool is_forced;       /* A person has said that nodes which do not answer are off. */
 };
 
 bool operation_is_open(const struct operation_settings *o);

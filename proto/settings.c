@@ -309,6 +309,7 @@ static const struct wire_field shard_fields[] = {
     {61, WIRE_U32, SHARD_AT(return_rates[RATE_ADMINISTRATIVE]), 0, RATE_MAX},
     {62, WIRE_U32, SHARD_AT(return_rates[RATE_OVERALL]), 0, RATE_MAX},
     {63, WIRE_ENUM, SHARD_AT(made_for), 0, UNKNOWN_PARK},
+    {64, WIRE_U64, SHARD_AT(floor), 0, INT64_MAX},
 };
 
 static bool is_odfi(struct span s)

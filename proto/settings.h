@@ -409,6 +409,8 @@ struct shard_settings {
     /* Versions of the catalog that it was made from (0: not noted), and that its replicas were last
      * changed from (0: they are the first ones). The catalog's own, in no file that people write. */
     uint64_t founded, moved;
+    /* The same: it was restored from a backup, and a replica whose term is below this one is of before. 0: never. */
+    uint64_t floor;
     struct screening_settings screening;
     bool retired; /* It takes no new payments; what it has goes on, to the bank and back. */
     bool test;    /* No payment that counts is in it: drills may interrupt it. */

@@ -34,17 +34,34 @@ static enum sg_err write_change(struct rows *rows, uint64_t index, const struct 
     return err;
 }
 
-/* As one that was just made: nobody waits to be taken in by a group that is nowhere. */
-static enum sg_err found_anew(struct rows *rows, uint64_t index, const struct shard_settings *shard)
+/* Its rows may be of before a restore that the catalog knows of, and count all the same. Without any it is as one that was
+ * just made: nobody waits to be taken in by a group that is nowhere. */
+static enum sg_err found_anew(struct rows *rows, uint64_t index, const struct shard_settings *shard,
+                              bool has_rows)
 {
     struct bytes encoded = BYTES_NONE;
     char aba[ABA_TEXT_SIZE];
     struct shard_settings s = *shard;
-    s.moved = 0;
+    s.moved = has_rows ? s.moved : 0;
+    s.floor = 0;
     shard_settings_encode(&s, &encoded);
     const struct catalog_change change = {CATALOG_SHARD, span_str(aba_text(s.routing_number, aba)),
                                           span_bytes(&encoded)};
     enum sg_err err = write_change(rows, index, &change);
+    bytes_release(&encoded);
+    return err;
+}
+
+/* A restore of one shard, begun or only approved: all of them have just been restored. */
+static enum sg_err call_off(struct rows *rows, uint64_t index, const struct operation_settings *restore)
+{
+    struct bytes encoded = BYTES_NONE;
+    struct operation_settings o = *restore;
+    o.state = OPERATION_CANCELLED;
+    o.ended_ms = o.made_ms;
+    operation_settings_encode(&o, &encoded);
+    enum sg_err err =
+        write_change(rows, index, &(struct catalog_change){CATALOG_OPERATION, o.name, span_bytes(&encoded)});
     bytes_release(&encoded);
     return err;
 }
@@ -69,9 +86,14 @@ enum sg_err catalog_refound(struct rows *rows, uint64_t index, const struct cata
         err = write_change(rows, index, &change);
         bytes_release(&encoded);
     }
-    for (size_t i = 0; err == SG_OK && has != NULL && i < m->cluster.shards_count; i++) {
+    for (size_t i = 0; err == SG_OK && i < m->cluster.shards_count; i++) {
         const struct shard_settings *shard = &m->cluster.shards[i];
-        err = has(impl, shard->routing_number) ? SG_OK : found_anew(rows, index, shard);
+        bool has_rows = has == NULL || has(impl, shard->routing_number);
+        err = has_rows && shard->floor == 0 ? SG_OK : found_anew(rows, index, shard, has_rows);
+    }
+    for (size_t i = 0; err == SG_OK && i < m->operations_count; i++) {
+        const struct operation_settings *o = &m->operations[i];
+        err = o->kind == OPERATION_RESTORE && operation_is_open(o) ? call_off(rows, index, o) : SG_OK;
     }
     return err;
 }

@@ -93,6 +93,11 @@ struct catalog_place {
     uint64_t founders[REPLICAS_MAX];
     size_t founders_count;
     bool is_watched; /* An operation waits until it is true. */
+    uint64_t floor;  /* As in struct shard_settings. */
+    /* This node is to be given the backup of this digest; zeros: none. Then the founders begin with that, as of
+     * restored_ms (Unix time), and not with a first entry. */
+    struct digest backup;
+    int64_t restored_ms;
 };
 void catalog_place(const struct catalog_model *m, const struct catalog_shard *s, uint64_t node,
                    struct catalog_place *out);
@@ -265,6 +270,40 @@ void catalog_plan_end(const struct catalog_model *m, const struct operation_sett
 void catalog_plan_return(const struct catalog_model *m, const struct operation_settings *o,
                          const struct identity *identity, struct span zone, struct arena *a,
                          struct catalog_plan *out);
+
+/* --- A shard that comes back from a backup (restore.c) -------------------------------------- */
+
+/* What a node says of its replica. */
+struct catalog_seen {
+    bool is_sound; /* It runs, and has its log and its rows. */
+    bool leads;
+    uint64_t term, last; /* Of its last entry: the index. */
+    uint32_t voters;     /* By its own log, a bit each (id - 1). */
+};
+struct catalog_restore {
+    struct aba routing_number;
+    struct span by, reason;
+    int64_t now_ms;    /* > 0 */
+    bool is_forced;    /* Nodes that do not answer are off, and what others have beyond the backup may go. */
+    bool needs_second; /* A second person. */
+    /* Of the backup: */
+    struct digest backup;
+    uint64_t term, last;
+    struct span identities;          /* Of the nodes that it knows, one behind the other. */
+    uint64_t oldest_key, newest_key; /* Its payments may be encrypted with these and all between. */
+    /* Of the nodes, a bit each (id - 1): those that were just asked, and those that wait with an empty data directory. */
+    uint32_t answering, empty;
+    struct catalog_seen seen[NODES_MAX]; /* By id - 1. */
+};
+/* What beginning it would change. Without changes it has begun already. name: of the operation; empty: the changes
+ * begin nothing, and are for a second person to approve. SG_NOTFOUND, SG_BUSY; SG_REFUSED: why says what to do. */
+MUST_USE enum sg_err catalog_plan_restore(const struct catalog_model *m, const struct catalog_restore *wish,
+                                          struct arena *a, struct catalog_plan *out, struct span *name,
+                                          char *why, size_t why_size);
+/* Of the nodes that held the shard before, those that must still hear of the restore: they could be a majority.
+ * knowing: those that have, or have no replica any more; a bit each (id - 1). */
+uint32_t catalog_restore_awaits(const struct catalog_model *m, const struct operation_settings *o,
+                                uint32_t knowing);
 
 /* --- Nodes that come and go (nodes.c) ------------------------------------------------------- */
 

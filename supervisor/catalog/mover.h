@@ -31,6 +31,8 @@ enum sg_err PRINTF_LIKE(3, 4) mover_refuse(struct mover *p, enum sg_err err, con
 MUST_USE enum sg_err mover_make_room(struct mover *p);
 /* Of the node among the shard's replicas; their count: it holds none. */
 size_t mover_place_of(const struct shard_settings *s, struct span node);
+/* Its replica on from is one on to, with what was said of who leads. */
+void mover_move(struct mover *p, struct shard_settings *s, struct span from, struct span to);
 
 /* What an operation begins with, by its kind (operate.c, nodes.c); name: as catalog_plan_operation(). */
 MUST_USE enum sg_err mover_plan_replica(struct mover *p, const struct catalog_wish *w,

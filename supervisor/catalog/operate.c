@@ -178,6 +178,12 @@ static void unpin(struct mover *p, const struct shard_settings *s, struct span f
     }
 }
 
+void mover_move(struct mover *p, struct shard_settings *s, struct span from, struct span to)
+{
+    wish(s, &(struct catalog_wish){.kind = OPERATION_MOVE, .from = from, .to = to}, p->m->version);
+    unpin(p, s, from);
+}
+
 static void put_wish(struct mover *p, struct shard_settings *s, const struct catalog_wish *w,
                      struct operation_settings *o)
 {
@@ -353,8 +359,11 @@ enum sg_err catalog_plan_operation(const struct catalog_model *m, const struct c
     case OPERATION_ADD:
     case OPERATION_REMOVE:
     case OPERATION_MOVE:
-    case OPERATION_KINDS:
         err = mover_plan_replica(&p, w, &o, name);
+        break;
+    case OPERATION_RESTORE: /* catalog_plan_restore() */
+    case OPERATION_KINDS:
+        err = mover_refuse(&p, SG_INVALID, "this is no operation on replicas or nodes");
         break;
     }
     if (err != SG_OK) {
@@ -404,7 +413,8 @@ enum sg_err catalog_plan_cancel(const struct catalog_model *m, struct span name,
         if (err != SG_OK) {
             return err;
         }
-    } else {
+    } else if (o.kind !=
+               OPERATION_RESTORE) { /* Of that nothing comes back: no more nodes are given the backup. */
         undo_replica(&p, &o);
     }
     o.state = OPERATION_CANCELLING;

@@ -78,6 +78,18 @@ static void find_founders(const struct catalog_model *m, const struct shard_sett
     }
 }
 
+/* All of its nodes by name, whatever has become of one since: each that is given the backup must come to the same replica. */
+static void find_restored(const struct catalog_shard *s, const struct operation_settings *o,
+                          const struct node_settings *self, struct catalog_place *out)
+{
+    if (o->state == OPERATION_RUNNING && has(s->settings.replicas, s->settings.replicas_count, self->name)) {
+        out->backup = o->backup;
+        out->restored_ms = o->begun_ms;
+        memcpy(out->founders, s->replicas, sizeof out->founders);
+        out->founders_count = s->replicas_count;
+    }
+}
+
 /* Standby nodes hold every group behind its voters. One that leaves, or has lost its data directory, holds none; then the
  * wish is another one, too. */
 static void add_standbys(const struct catalog_model *m, struct catalog_place *out)
@@ -111,7 +123,7 @@ void catalog_place(const struct catalog_model *m, const struct catalog_shard *s,
     const struct node_settings *self = catalog_model_node(m, node);
     const struct operation_settings *own = NULL;
 
-    *out = (struct catalog_place){.version = settings->moved};
+    *out = (struct catalog_place){.version = settings->moved, .floor = settings->floor};
     for (size_t i = 0; i < m->nodes_count; i++) {
         if (has(settings->replicas, settings->replicas_count, m->nodes[i].name)) {
             add_voter(out, &m->nodes[i]);
@@ -121,7 +133,7 @@ void catalog_place(const struct catalog_model *m, const struct catalog_shard *s,
     for (size_t i = 0; i < m->operations_count; i++) {
         const struct operation_settings *o = &m->operations[i];
         bool is_own = operation_is_open(o) && o->routing_number.n == settings->routing_number.n;
-        own = is_own ? o : own;
+        own = is_own && (o->kind != OPERATION_RESTORE || o->begun_ms != 0) ? o : own;
         out->is_watched =
             out->is_watched || is_own || (operation_is_open(o) && catalog_concerns(m, o, settings));
     }
@@ -132,7 +144,11 @@ void catalog_place(const struct catalog_model *m, const struct catalog_shard *s,
         (self->is_standby && self->stage != NODE_LEAVES) ||
         has(settings->replicas, settings->replicas_count, self->name) ||
         (own != NULL && (has(own->before, own->before_count, self->name) || span_eq(own->to, self->name)));
-    find_founders(m, settings, own, self, out);
+    if (own != NULL && own->kind == OPERATION_RESTORE) {
+        find_restored(s, own, self, out);
+    } else {
+        find_founders(m, settings, own, self, out);
+    }
 }
 
 /* All nodes have them. As many vote as a group may have; of an even number the last one does not, if it came later:

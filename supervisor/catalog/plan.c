@@ -344,6 +344,7 @@ static enum sg_err merge_shard(struct planner *p, struct shard_settings *all, si
     }
     s.founded = known != NULL ? all[at].founded : p->m->level.level >= LEVEL_MOVES ? p->m->version : 0;
     s.moved = known != NULL ? all[at].moved : 0;
+    s.floor = known != NULL ? all[at].floor : 0;
     size_t before = p->out->changes_count;
     note(p, CATALOG_SHARD, shard_key(p->a, s.routing_number), known == NULL ? NULL : &all[at], &s,
          encode_shard);

@@ -19,6 +19,7 @@ struct shard_settings catalog_shard_like(const struct shard_settings *other, str
     s.preferred_else = SPAN_NONE;
     s.founded = 0;
     s.moved = 0;
+    s.floor = 0;
     s.line = 0;
     return s;
 }
