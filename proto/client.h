@@ -134,7 +134,10 @@
     X(REQUEST_RETENTION_EXPORTED, "retention exported")   \
     X(REQUEST_FSCK, "fsck")                               \
     X(REQUEST_SHARDS_PROMOTE, "shards promote")           \
-    X(REQUEST_SHARDS_DEMOTE, "shards demote")
+    X(REQUEST_SHARDS_DEMOTE, "shards demote")             \
+    X(REQUEST_BACKUP_RESTORE, "backup restore")           \
+    X(REQUEST_RESTORE_PIECE, "backup piece")              \
+    X(REQUEST_REPLICA_STATE, "replica state")
 
 #define REQUEST_ENUM(name, text) name,
 enum request_kind { REQUEST_TABLE(REQUEST_ENUM) REQUEST_KINDS };

@@ -11,6 +11,7 @@ enum verb_where {
     VERB_NODE,    /* Any running node. */
     VERB_REPLICA, /* Any node that holds a replica of the shard. */
     VERB_LEADER,  /* The shard's leader. */
+    VERB_THERE,   /* The node that the argument "node" names, whatever it has of the shard. */
     VERB_CATALOG, /* The catalog's leader. */
     VERB_AUDIT,   /* The audit trail's leader. */
     VERB_EITHER   /* The shard's leader if the request names one, else the catalog's. */

@@ -201,12 +201,12 @@ static void send(struct node *n)
 /* --- Acts -------------------------------------------------------------------------------------------- */
 
 /* What changes something, and what shows account numbers. Submitting is too much for it: each payment
- * stands in the log of its shard. */
+ * stands in the log of its shard. So are the pieces of a backup, which can be no others than its restore has named. */
 static bool is_act(const struct call *c)
 {
     const struct verb_facts *f = &c->verb->facts;
     bool is_dry = c->request.kind == REQUEST_APPLY && request_flag(&c->request, "dry_run");
-    return c->request.kind != REQUEST_SUBMIT && !is_dry &&
+    return c->request.kind != REQUEST_SUBMIT && c->request.kind != REQUEST_RESTORE_PIECE && !is_dry &&
            (verb_is_change(f) || f->right == RIGHT_REVEAL || request_flag(&c->request, "reveal"));
 }
 

@@ -21,7 +21,7 @@ struct verb {
     /* Called where facts.where says: on lane 0 (VERB_ITSELF, VERB_NODE; VERB_CATALOG
      * with this node leading it), or on the shard's lane with its slot, whose shard is
      * open (VERB_REPLICA; VERB_LEADER with this node leading it). Ends the call, now
-     * or later. slot is NULL on lane 0. */
+     * or later. slot is NULL on lane 0. VERB_THERE: on the shard's lane, with its slot as it is, or NULL. */
     void (*run)(struct call *c, struct lane_slot *slot);
     /* NULL, or: an earlier try of this call may have done what is now refused (err,
      * text) because it is done already. Then it answers that, and returns true. */

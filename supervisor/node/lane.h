@@ -25,6 +25,7 @@
 #include "supervisor/node/slow.h"
 
 struct lane;
+struct lane_loading;
 
 #define LANE_GUESTS (AUDIT_GROUP + 1) /* No routing numbers. */
 
@@ -72,6 +73,7 @@ enum slot_stage {
     SLOT_AWAITS, /* It is wanted, and the group's leader has not said that it may begin. */
     SLOT_LEAVES, /* It is not wanted any more, and is being removed. */
     SLOT_MOVES,  /* It stands still, and goes to another lane of this node. */
+    SLOT_LOADS,  /* It comes from a backup. */
     SLOT_IS_AWAY
 };
 
@@ -138,6 +140,8 @@ struct lane_slot {
     struct catalog_place place; /* By the catalog, when is_ordered. */
     bool is_ordered;
     struct replica_job replica_job;
+    uint64_t judged_floor;        /* The replica is known not to be below it (place.floor). */
+    struct lane_loading *loading; /* With SLOT_LOADS. */
     struct group_read invitation; /* While is_inviting: a majority says that we lead. */
     uint64_t invited;             /* The node that is to begin a replica, */
     uint64_t invited_version;     /* by this place.version. */
@@ -295,6 +299,26 @@ MUST_USE bool lane_slot_is_vacant(struct lane *l, uint64_t group);
 void lane_slot_is_left(struct lane *l, uint64_t group);
 /* The store has the group's replica, whole: it runs here from now on. */
 void lane_slot_arrives(struct lane *l, uint64_t group);
+
+/* --- A shard that is restored (lane_restore.c) ------------------------------------------------ */
+
+/* What the catalog wants of it has changed: a replica below the floor stops at once. */
+void lane_slot_fence(struct lane_slot *s);
+/* Such a replica goes, and so does what has come of a backup that nobody goes on with. true: nothing else is to be done
+ * with the slot now. */
+bool lane_slot_restore_tick(struct lane_slot *s);
+/* Of the backup that the catalog names (shard/restore.h). Caller-allocated; the caller's again in done(). */
+struct lane_piece {
+    struct span data;
+    struct digest next;
+    /* SG_OK: it is durable. Else it makes no sense (why), and all that had come is given up. */
+    void (*done)(struct lane_piece *p, enum sg_err err);
+    char why[256];
+};
+/* Does it take one now, and which, from 0? */
+bool lane_slot_wants_piece(const struct lane_slot *s, uint64_t *number);
+/* That one. SG_OK: done() will come. SG_INVALID: it is another. SG_BUSY: the store has no room. */
+MUST_USE enum sg_err lane_slot_load(struct lane_slot *s, struct lane_piece *p);
 
 /* --- Drills (lane_drill.c) ------------------------------------------------------------------ */
 

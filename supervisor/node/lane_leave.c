@@ -107,6 +107,7 @@ void lane_release(struct lane *l)
             shard_free(l->slots[i]->shard);
         }
         bytes_release(&l->slots[i]->settings);
+        mem_free(l->slots[i]->loading);
         mem_free(l->slots[i]);
     }
     mem_free(l->slots);

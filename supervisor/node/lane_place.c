@@ -94,7 +94,7 @@ void lane_joined(struct lane *l, uint64_t from, const struct message *m)
 {
     struct lane_slot *s = lane_slot(l, m->group);
     bool is_meant = s != NULL && s->stage == SLOT_AWAITS && !s->opening && !l->leaving &&
-                    s->place.version == m->join.version;
+                    s->place.version == m->join.version && m->join.term >= s->place.floor;
     if (!is_meant) {
         return; /* Or not yet: it comes again. */
     }
@@ -186,8 +186,9 @@ void lane_slot_placed(struct lane_slot *s, const struct shard_order *order)
     s->is_ordered = !s->lane->options->moved_by_hand;
     s->lane->is_moving = s->lane->is_moving || s->place.is_watched || !s->place.is_held;
     s->counted_ms = s->place.is_held ? 0 : s->counted_ms;
+    lane_slot_fence(s);
     if (s->stage == SLOT_IS_AWAY && s->place.is_held) {
-        if (s->place.founders_count > 0) {
+        if (s->place.founders_count > 0 && s->place.floor == 0) {
             found(s);
         } else {
             lane_slot_stage(s, SLOT_AWAITS);
@@ -275,6 +276,10 @@ void lane_place_tick(struct lane *l, bool is_second)
     l->is_moving = false;
     for (size_t i = 0; i < l->slots_count; i++) {
         struct lane_slot *s = l->slots[i];
+        if (lane_slot_restore_tick(s)) {
+            l->is_moving = true;
+            continue;
+        }
         l->is_moving = l->is_moving || s->place.is_watched || s->stage == SLOT_LEAVES;
         bool is_unwanted =
             s->is_ordered && !s->place.is_held && s->stage != SLOT_IS_AWAY && s->stage != SLOT_AWAITS;

@@ -176,6 +176,15 @@ enum sg_err node_keys_may_retire(const struct node *n, char *why, size_t why_siz
     uint32_t newest = keyring_wanted(n->keys);
     struct message_node_status own = {.started_ms = 0};
     node_keys_tell(n, &own);
+    for (size_t i = 0; i < n->model->operations_count; i++) {
+        const struct operation_settings *o = &n->model->operations[i];
+        if (o->kind == OPERATION_RESTORE && operation_is_open(o)) {
+            (void)snprintf(
+                why, why_size,
+                "a shard is being restored from a backup that may need older keys: 'shardgate op list'");
+            return SG_REFUSED;
+        }
+    }
     for (uint64_t id = node_after(n, 0); id != 0; id = node_after(n, id)) {
         const struct message_node_status *s = id == n->self->id ? &own : &n->members[id - 1].status;
         if (!is_heard(n, id)) {

@@ -304,6 +304,27 @@ static bool has_catalog(const struct node *n, const struct node_settings *node)
     return node->id == n->self->id || (m->has_status && m->formats.catalog_version >= node->since);
 }
 
+/* Only the group's new life has leaders that know of it: those of the old one stop when they hear. */
+static bool restore_has_leader(const struct node *n, const struct operation_settings *o)
+{
+    const struct placing_note *note = note_of(n, o->routing_number.n);
+    const struct catalog_shard *s = catalog_model_shard(n->model, o->routing_number);
+    return o->begun_ms != 0 && s != NULL && note != NULL && note->is.version >= s->settings.moved;
+}
+
+static bool restore_is_known(const struct node *n, const struct operation_settings *o)
+{
+    const struct catalog_shard *s = catalog_model_shard(n->model, o->routing_number);
+    uint32_t knowing = 0;
+    for (size_t i = 0; s != NULL && i < n->model->nodes_count; i++) {
+        const struct node_settings *row = &n->model->nodes[i];
+        bool knows = row->id == n->self->id || placing_has_next(n, row) ||
+                     n->members[row->id - 1].formats.catalog_version > s->settings.moved;
+        knowing |= knows ? 1u << (row->id - 1) : 0;
+    }
+    return catalog_restore_awaits(n->model, o, knowing) == 0;
+}
+
 /* What the catalog is to say next; no changes: the operation waits for something. */
 static void go_on(struct node *n, const struct operation_settings *o, struct arena *a,
                   struct catalog_plan *plan)
@@ -316,7 +337,11 @@ static void go_on(struct node *n, const struct operation_settings *o, struct are
 
     count(n, o, &p);
     *plan = (struct catalog_plan){.changes_count = 0};
-    if (o->kind == OPERATION_LEAVE && o->state == OPERATION_RUNNING && node != NULL) {
+    if (o->kind == OPERATION_RESTORE) {
+        if (o->state == OPERATION_CANCELLING || (restore_has_leader(n, o) && restore_is_known(n, o))) {
+            catalog_plan_end(n->model, o, now_ms, a, plan);
+        }
+    } else if (o->kind == OPERATION_LEAVE && o->state == OPERATION_RUNNING && node != NULL) {
         catalog_plan_leaving(n->model, o, p.done == p.total, now_ms, a, plan);
     } else if (p.done < p.total) {
         return;
@@ -454,6 +479,14 @@ void placing_look(const struct node *n, const struct operation_settings *o, stru
     if (!operation_is_open(o)) {
         out->done = out->total;
         out->left = 0;
+        return;
+    }
+    if (o->kind == OPERATION_RESTORE) {
+        (void)snprintf(out->text, sizeof out->text, "%s",
+                       o->begun_ms == 0 ? "it is approved, and begins when its command is said again"
+                       : !restore_has_leader(n, o)
+                           ? "a majority of its nodes needs the backup, which its command brings"
+                           : "a majority of the nodes that held it before has not heard of it: are they up?");
         return;
     }
     if (!operation_is_of_node(o->kind)) {

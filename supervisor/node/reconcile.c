@@ -45,7 +45,7 @@ struct turn_told {
     struct aba shard;
     struct origin_turn origin;
     uint64_t place_version;
-    bool is_held, is_watched;
+    bool is_held, is_watched, takes_backup;
 };
 
 /* at: goes on from shard to shard, ascending. */
@@ -58,7 +58,8 @@ static bool is_turn_told(const struct node *n, const struct turn_told *now, size
     }
     return *at < count && told[*at].shard.n == now->shard.n && told[*at].origin.turn == now->origin.turn &&
            told[*at].origin.turns == now->origin.turns && told[*at].place_version == now->place_version &&
-           told[*at].is_held == now->is_held && told[*at].is_watched == now->is_watched;
+           told[*at].is_held == now->is_held && told[*at].is_watched == now->is_watched &&
+           told[*at].takes_backup == now->takes_backup;
 }
 
 static void order_shards(struct node *n, uint64_t known)
@@ -74,7 +75,8 @@ static void order_shards(struct node *n, uint64_t known)
                                 .origin = s->origin,
                                 .place_version = place.version,
                                 .is_held = place.is_held,
-                                .is_watched = place.is_watched};
+                                .is_watched = place.is_watched,
+                                .takes_backup = !digest_is_none(&place.backup)};
         if (!is_turn_told(n, &now, &at) || (s->version > known && place.is_held)) {
             order_shard(n, s, &place);
         }

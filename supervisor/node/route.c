@@ -18,6 +18,7 @@
 
 static void call_try(struct call *c);
 static void call_locate(struct call *c);
+static void call_go(struct call *c);
 
 /* --- Waiting ------------------------------------------------------------------------- */
 
@@ -289,10 +290,34 @@ static bool is_shared(const struct call *c)
     return where == VERB_CATALOG || where == VERB_AUDIT;
 }
 
+/* No other node could answer instead, so nobody waits for one that is away. */
+static void call_try_there(struct call *c)
+{
+    struct span name = request_arg(&c->request, "node");
+    char text[NAME_SIZE_MAX + 1];
+    if (span_is(name, c->node->self->name)) {
+        if (c->lane == node_lane_of(c->node, c->request.routing_number.n)) {
+            c->verb->run(c, lane_slot(c->lane, c->request.routing_number.n));
+        } else {
+            call_go(c);
+        }
+        return;
+    }
+    const struct founder *f = node_founder_named(c->node, name);
+    if (f != NULL && c->lane->linked[f->id - 1]) {
+        forward(c, f->id);
+    } else {
+        call_fail(c, SG_NOTFOUND, "node %s is not connected: 'shardgate nodes list'",
+                  span_cstr(name, text, sizeof text));
+    }
+}
+
 static void call_try(struct call *c)
 {
     if (c->lane->leaving_stopped) {
         call_stopped(c);
+    } else if (c->verb->facts.where == VERB_THERE) {
+        call_try_there(c);
     } else if (is_shared(c)) {
         call_try_shared(c);
     } else if (c->replicas_count == 0) {
@@ -515,8 +540,11 @@ void route_start(struct call *c)
         break;
     case VERB_REPLICA:
     case VERB_LEADER:
+    case VERB_THERE:
         if (c->request.routing_number.n == 0) {
             call_fail(c, SG_INVALID, "%s needs a routing number", call_name(c));
+        } else if (c->verb->facts.where == VERB_THERE) {
+            call_try(c);
         } else {
             call_locate(c);
         }

@@ -79,6 +79,11 @@ void verb_op_list(struct call *c, struct lane_slot *slot);
 void verb_op_show(struct call *c, struct lane_slot *slot);
 void verb_op_cancel(struct call *c, struct lane_slot *slot);
 
+/* --- verbs_restore.c: one shard from a backup ------------------------------------------ */
+void verb_backup_restore(struct call *c, struct lane_slot *slot);
+void verb_restore_piece(struct call *c, struct lane_slot *slot);
+void verb_replica_state(struct call *c, struct lane_slot *slot);
+
 /* --- verbs_upgrade.c ------------------------------------------------------------ */
 void verb_upgrade_status(struct call *c, struct lane_slot *slot);
 void verb_upgrade_finalize(struct call *c, struct lane_slot *slot);

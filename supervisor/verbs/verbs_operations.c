@@ -72,6 +72,10 @@ void verb_op_show(struct call *c, struct lane_slot *slot)
         bool is_meant = shard.n == 0 || shard.n == m->operations[i].routing_number.n;
         if (is_meant && span_eq(m->operations[i].name, name)) {
             json_t *o = operation_json(c->node, &m->operations[i]);
+            const struct catalog_shard *s = catalog_model_shard(m, m->operations[i].routing_number);
+            if (m->operations[i].kind == OPERATION_RESTORE && s != NULL) { /* Who is given the backup. */
+                view_add(o, "nodes", texts_json(s->settings.replicas, s->settings.replicas_count));
+            }
             view_add(o, "v", json_integer(1));
             call_document(c, o);
             return;
@@ -229,6 +233,9 @@ void verb_op_cancel(struct call *c, struct lane_slot *slot)
     (void)slot;
     /* What it takes to have a node come or go, it takes to undo that. */
     if (o != NULL && operation_is_of_node(o->kind) && !rights_have(c, RIGHT_CONFIGURE)) {
+        return;
+    }
+    if (o != NULL && o->kind == OPERATION_RESTORE && !rights_have(c, RIGHT_ADMIN)) {
         return;
     }
     arena_reset(&c->exec.arena);

@@ -23,7 +23,8 @@ static const struct proposal_settings *find(const struct call *c, struct span id
 
 /* --- Proposing ------------------------------------------------------------------------------ */
 
-/* Of operations on nodes each one has a name and a time of its own: there what is told of the node counts. */
+/* Of operations on nodes each one has a name and a time of its own: there what is told of the node counts. Of a
+ * restore it is what is told of the operation. */
 static bool is_same(const struct proposal_settings *p, const struct call *c)
 {
     const struct catalog_plan *plan = &c->exec.plan;
@@ -31,11 +32,13 @@ static bool is_same(const struct proposal_settings *p, const struct call *c)
     for (size_t i = 0; same && i < plan->changes_count; i++) {
         const struct catalog_change *old = &p->changes[i];
         const struct catalog_change *new = &plan->changes[i];
-        same =
-            old->kind == new->kind && (new->kind == CATALOG_OPERATION ||
-                                       (span_eq(old->name, new->name) &&
-                                        (new->kind == CATALOG_NODE ? span_eq(p->lines[i], plan->lines[i])
-                                                                   : span_eq(old->encoded, new->encoded))));
+        bool is_told_alike =
+            i < p->lines_count && i < plan->lines_count && span_eq(p->lines[i], plan->lines[i]);
+        same = old->kind == new->kind &&
+               (new->kind == CATALOG_OPERATION
+                    ? c->request.kind != REQUEST_BACKUP_RESTORE || is_told_alike
+                    : span_eq(old->name, new->name) &&
+                          (new->kind == CATALOG_NODE ? is_told_alike : span_eq(old->encoded, new->encoded)));
     }
     return same;
 }

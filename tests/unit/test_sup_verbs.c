@@ -21,7 +21,7 @@ static void test_every_kind_is_a_verb_with_a_right(void **state)
             assert_null(v->run);
             continue;
         }
-        bool is_for_nodes = k == REQUEST_AUDIT_WRITE;
+        bool is_for_nodes = k == REQUEST_AUDIT_WRITE || k == REQUEST_REPLICA_STATE;
         if (f->kind != k || (f->right == RIGHT_NONE) != is_for_nodes || f->right >= RIGHTS ||
             v->run == NULL) {
             fail_msg("'%s' has no row in the table, or no right", request_kind_name(k));
