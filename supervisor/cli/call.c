@@ -123,6 +123,7 @@ static const struct look {
     {REQUEST_NODES_ADD, "op list", false, false, ", or say it again"},
     {REQUEST_NODES_REMOVE, "op list", false, false, ", or say it again"},
     {REQUEST_NODES_SET_ADDRESS, "list", false, false, ", or say it again"},
+    {REQUEST_BACKUP_RESTORE, "op list", false, false, ", or say it again: it goes on where it was"},
     {REQUEST_OP_CANCEL, "show", true, false, ", or say it again"},
     {REQUEST_DRAIN, "nodes list", false, false, ", or say it again"},
     {REQUEST_UNDRAIN, "nodes list", false, false, ", or say it again"},

@@ -142,11 +142,12 @@ static enum cli_exit check_texts(const struct cli *c)
     return CLI_DONE;
 }
 
-/* apply --check, doctor --config: these of a verb need no cluster. */
+/* apply --check, doctor --config, backup restore without --shard: these of a verb need no cluster. */
 static bool is_alone(const struct cli *c)
 {
     return (c->verb->kind == REQUEST_APPLY && c->args.option[OPTION_CHECK] != NULL) ||
-           (c->verb->kind == REQUEST_DOCTOR && c->args.option[OPTION_CONFIG] != NULL);
+           (c->verb->kind == REQUEST_DOCTOR && c->args.option[OPTION_CONFIG] != NULL) ||
+           (c->verb->kind == REQUEST_BACKUP_RESTORE && c->args.option[OPTION_SHARD] == NULL);
 }
 
 static enum cli_exit check_cluster(const struct cli *c)

@@ -333,10 +333,11 @@ const struct cli_verb verbs[] = {
      "the backups in a directory, the newest last"},
     {"backup verify", "FILE", 1, 1, KEY_FILE, VERB_ALONE, REQUEST_NONE, run_backup_verify,
      &layout_backup_groups, "read a backup to its end: is all of it as it was written?"},
-    {"backup restore", "PLAN FILE...", 2, COMMAND_WORDS_MAX, FOLLOW_PLAN, VERB_ALONE, REQUEST_NONE,
+    {"backup restore", "[PLAN] FILE...", 1, COMMAND_WORDS_MAX,
+     FOLLOW_PLAN | SHARD | OPTION_BIT(OPTION_DRY_RUN), VERB_ONLINE, REQUEST_BACKUP_RESTORE,
      run_backup_restore, NULL,
-     "a new node's data directory from backups; the first node writes PLAN, the others get it with the "
-     "files"},
+     "one lost routing number (--shard) into the running cluster; or a new node's data directory, by a PLAN "
+     "that the first node writes"},
     {"recover collect", "", 0, 0, DIRECTORY | OPTION_BIT(OPTION_OUT) | OPTION_BIT(OPTION_FORCE), VERB_ALONE,
      REQUEST_NONE, run_recover_collect, NULL,
      "after a majority is lost for good: what a survivor has, into one file; the node must be stopped"},

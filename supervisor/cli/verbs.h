@@ -85,8 +85,9 @@ enum cli_exit run_replica_distrust(struct cli *c);
 enum cli_exit run_operation(struct cli *c); /* verbs_operations.c */
 enum cli_exit run_operation_show(struct cli *c);
 enum cli_exit run_operation_wait(struct cli *c);
-enum cli_exit run_endpoint(struct cli *c);  /* E: show, probe. verbs_endpoints.c */
-enum cli_exit run_endpoints(struct cli *c); /* list */
+enum cli_exit run_shard_restore(struct cli *c); /* backup restore --shard: verbs_restore.c */
+enum cli_exit run_endpoint(struct cli *c);      /* E: show, probe. verbs_endpoints.c */
+enum cli_exit run_endpoints(struct cli *c);     /* list */
 enum cli_exit run_endpoint_keys(struct cli *c);
 enum cli_exit run_each(struct cli *c);   /* [ABA], or every shard. */
 enum cli_exit run_ledger(struct cli *c); /* verbs_ledger.c */

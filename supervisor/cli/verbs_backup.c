@@ -433,6 +433,15 @@ static enum cli_exit refound(struct cli *c, bool is_restore)
 
 enum cli_exit run_backup_restore(struct cli *c)
 {
+    if (c->args.option[OPTION_SHARD] != NULL) {
+        return run_shard_restore(c);
+    }
+    if (c->args.words_count < 2 || c->args.option[OPTION_DRY_RUN] != NULL) {
+        return cli_fail(c, CLI_USAGE,
+                        "either FILE --shard ABA [--dry-run], for one routing number of a running cluster, "
+                        "or PLAN FILE... "
+                        "--config FILE, for a new node: see 'shardgate help backup restore'");
+    }
     return refound(c, true);
 }
 
