@@ -1,11 +1,12 @@
-"""All machines burn, and later two of three: the cluster goes on from what there is, and sends nothing twice."""
+"""All machines burn, two of three, or one shard's majority: it goes on from what there is, and sends nothing twice."""
 
 import collections
+import concurrent.futures
 import os
 import shutil
 
-from bank import Bank
-from harness import A, Cluster, check, main, same, settings, transfer, until
+from bank import Bank, Ledger, Payments
+from harness import A, B, Cluster, check, main, same, settings, transfer, transfers, until
 
 
 def sent(bank):
@@ -116,6 +117,70 @@ def test_another_site():
         c.run("windows", "close", A)
         c.wait_files(A, "uploaded", count=2)
         same(sent(bank), collections.Counter([first, last["id"]]), "payments at the bank")
+
+
+def test_one_shard_into_the_running_cluster():
+    """Two of five machines are lost, and with them one shard's majority; a node dies while it gets the backup."""
+    with Cluster(count=5) as c, Cluster() as rehearsal:
+        bank = Bank(c, A)
+        other_bank = Bank(c, B)
+        ledger = Ledger()
+        c.start()
+        n1, n2, n3, n4, n5 = c.nodes
+        c.apply(settings(A, more={"replicas": "[n3, n4, n5]"}))
+        c.apply(settings(B, more={"replicas": "[n1, n2, n3]"}))
+        first = pay(c, files=1)
+        waiting = transfers(A, 1500)
+        c.accept(waiting)
+        until("n3 has all", lambda: c.ask("shards", "show", A, "--data-dir", "n3")["pending"]["entries"] == 1500)
+        c.run("backup", "take", "--data-dir", "n3", "--out", "night.sgbackup")
+        restore = ("backup", "restore", "night.sgbackup", "--shard", A, "--reason", "two disks are lost")
+        check("is not lost" in c.run(*restore, "--force", status=4).stderr, "a shard that is well is refused")
+
+        # It sends what waited; then its majority is gone.
+        c.run("windows", "close", A)
+        c.wait_files(A, "uploaded", count=2)
+        n4.kill()
+        n5.kill()
+        shutil.rmtree(n4.dir)
+        until("nobody leads", lambda: "is not lost" not in c.cli(*restore, "--dry-run").stderr)
+        check("n3 has more" in c.run(*restore, status=4).stderr, "what a survivor has is not thrown away unasked")
+
+        rehearsal.start()
+        Bank(rehearsal, A)
+        rehearsal.apply(settings(A))
+        rehearsal.run("backup", "take", "--data-dir", "n1", "--out", os.path.join(c.dir, "other.sgbackup"))
+        for node in rehearsal.nodes:
+            node.kill()
+        refused = c.run("backup", "restore", "other.sgbackup", "--shard", A, "--reason", "x", "--force", status=4)
+        check("another cluster" in refused.stderr, f"the backup of a cluster of the same name: {refused.stderr}")
+
+        n1.kill()
+        n1.start(fault="restore.piece=kill:2")
+        c.wait_up(n1)
+        until("n1 is heard", lambda: "n1, n2, n3" in c.cli(*restore, "--force", "--dry-run").stdout)
+        with Payments(c, ledger, B) as payments, concurrent.futures.ThreadPoolExecutor() as pool:
+            tool = pool.submit(c.ask, *restore, "--force", to=[n2, n3], limit=120)
+            n1.wait_end()
+            n1.start()
+            same(tool.result()["state"], "done", "the restore")
+            payments.go_on()
+        same((state(c, first), state(c, waiting[0]["id"])), ("in_file", "held"), "payments after the restore")
+        c.hashes_equal(A)
+
+        # One of the lost machines was only off.
+        n5.start()
+        n5.wait_log("replica.superseded")
+        n5.wait_log("replica.removed")
+        n4.start()
+        same(c.ask("nodes", "replace", "n4", to=[n2, n3])["state"], "done", "the replacement")
+        second = pay(c, files=2)
+        same(sent(bank), collections.Counter([first, second] + [t["id"] for t in waiting]), "payments at the bank")
+        acts = c.ask("audit", "list", "--verb", "backup restore")["records"]
+        check(any(r["reason"] == "two disks are lost" for r in acts), f"the restore in the audit trail: {acts}")
+        n4.kill()
+        n5.kill()
+        ledger.settle(c, B, other_bank)
 
 
 if __name__ == "__main__":
