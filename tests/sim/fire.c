@@ -23,6 +23,7 @@
 #include "tests/sim/check.h"
 #include "tests/sim/durable.h"
 #include "tests/sim/fire.h"
+#include "tests/sim/restore.h"
 #include "tests/sim/rows.h"
 
 #define AGAIN_US 100000
@@ -234,6 +235,10 @@ void fire_burn(struct sim *s)
         sim_fail(s, "I-38", "in all the storm there was nothing to take a backup of");
     }
     sim_run_until(s, s->now_us + sim_below(s, LAST_US));
+    if (s->plan.restores) {
+        restore_lose(s, s->fire->backup);
+        return;
+    }
     sim_trace(s, NULL, "all machines burn", 0, 0);
     s->dark_until_us = s->now_us + DARK_US;
     for (unsigned i = 0; i < s->plan.nodes; i++) {
@@ -269,7 +274,9 @@ void fire_pay(struct sim *s)
 
 void fire_delivered(struct sim *s, const struct delivery *d)
 {
-    if (s->burnt && !s->fire->is_asked) {
+    char aba[ABA_TEXT_SIZE];
+    bool is_lost = !s->plan.restores || strstr(d->name, aba_text(sim_shard_aba(RESTORE_SHARD), aba)) != NULL;
+    if (s->burnt && is_lost && !s->fire->is_asked) {
         sim_fail(s, "I-38", "a bank gets %s after a recovery, and nobody has asked it what it has", d->name);
     }
 }

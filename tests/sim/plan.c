@@ -1,6 +1,5 @@
 /* What a run is made of: drawn from the seed, then overlaid by a scenario. */
 #include <errno.h>
-#include <inttypes.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -105,6 +104,7 @@ static const struct key keys[] = {
     KEY(joiners, KEY_UNSIGNED),
     KEY(standbys, KEY_UNSIGNED),
     KEY(burns, KEY_BOOL),
+    KEY(restores, KEY_BOOL),
     KEY(nodes_every_ms, KEY_U64),
     KEY(kill_elected, KEY_U32),
     KEY(forge, KEY_U32),

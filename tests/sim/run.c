@@ -13,6 +13,7 @@
 #include "tests/sim/operations.h"
 #include "tests/sim/programs.h"
 #include "tests/sim/rejected.h"
+#include "tests/sim/restore.h"
 #include "tests/sim/returned.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/lanes.h"
@@ -228,7 +229,7 @@ static void requeue_rest(struct sim *s)
     wait_for_banks(s, rows_all_out);
 }
 
-/* All machines are lost while people pay, and another cluster goes on. */
+/* All machines are lost while people pay, and another cluster goes on; or one shard is, and comes back. */
 static void burn(struct sim *s)
 {
     fire_pay(s);
@@ -238,6 +239,9 @@ static void burn(struct sim *s)
     fire_pay(s); /* These are in no file yet. */
     wait_for(s, everybody_answered);
     fire_burn(s);
+    if (s->plan.restores) {
+        wait_until(s, "I-46", restore_is_over, 1000 * s->plan.calm_ms);
+    }
     close_all(s);
     wait_for(s, everybody_answered);
     sim_run_until(s, s->now_us + UNASKED_US);

@@ -554,6 +554,7 @@ struct sim {
     bool went_back_late;    /* Some node has got the earlier program back after the level had gone up. */
     bool calm;
     bool burnt;                        /* Another cluster goes on with a backup: its logs are others. */
+    struct restoring *restoring;       /* restore.c */
     uint64_t exported[SIM_SHARDS_MAX]; /* Up to this file archives have all of a shard (retention.c). */
     bool verbose;
     struct sim_host *wrong_clock; /* Whose clock is the one that is far off; NULL: nobody's yet. */

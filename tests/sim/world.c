@@ -428,6 +428,7 @@ static const char *invariant_words(const char *number)
         {"I-35", "a program hears of each event, in order; what is to be screened goes nowhere before"},
         {"I-36", "what the bank has for us counts once, and goes there only when a majority has it"},
         {"I-37", "a payment comes back once at most, with its own amount, and only if the bank has it"},
+        {"I-46", "a shard is restored only when it is lost, and no replica of before counts afterwards"},
         {"I-38", "what a lost cluster may have sent goes to a bank again by a person's word only"},
         {"I-40", "a payment leaves a file only if its bank has not taken it"},
         {"I-45", "a payment keeps the trace of its own request"},
