@@ -164,6 +164,9 @@
 /* Groups with nothing to do sleep. */
 #define LEVEL_SLEEP 2u
 
+/* One shard is restored from a backup while its cluster runs. */
+#define LEVEL_RESTORE 2u
+
 /* The first program that speaks a level, "0.2.0"; NULL: not known to this one. */
 const char *level_program(uint32_t level);
 

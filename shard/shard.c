@@ -43,7 +43,7 @@ static void machine_applied(void *impl, uint64_t index)
     struct shard *s = impl;
     submitter_applied(&s->duties.submitter, index);
     duties_applied(&s->duties);
-    if (!s->stopped && has_news(&s->sealed_index, index)) {
+    if (!s->stopped && (has_news(&s->sealed_index, index) || keeper_awaits_key(s->keeper))) {
         keeper_look(s->keeper);
     }
     if (!s->stopped && has_news(&s->ended_index, index)) {
