@@ -126,6 +126,8 @@ struct machine_ops {
     void (*confirmed)(void *impl, uint64_t index);
     /* Of a leader: that replica has lost its rows and gets ours. Not of a new one. May be NULL. */
     void (*helps)(void *impl, uint64_t node);
+    /* It has slept, and its timers run again. May be NULL; must not call the group. */
+    void (*woken)(void *impl);
     /* The group stopped for good on this node (damaged record, broken engine). */
     void (*failed)(void *impl, enum sg_err err, const char *why);
 };

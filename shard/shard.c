@@ -108,6 +108,14 @@ static void machine_helps(void *impl, uint64_t node)
     duty_alert(&s->duties.env, 0, text);
 }
 
+static void machine_woken(void *impl)
+{
+    struct shard *s = impl;
+    if (s->options.woken != NULL) {
+        s->options.woken(s->options.impl);
+    }
+}
+
 static const struct machine_ops machine_ops = {
     .apply = machine_apply,
     .applied = machine_applied,
@@ -115,6 +123,7 @@ static const struct machine_ops machine_ops = {
     .role = machine_role,
     .confirmed = machine_confirmed,
     .helps = machine_helps,
+    .woken = machine_woken,
     .failed = machine_failed,
 };
 

@@ -59,6 +59,7 @@ struct shard_options {
     uint32_t seal_step_members;     /* 0: SEAL_STEP_USUAL; SEAL_STEP_MEMBERS at most. */
     uint32_t encrypted_piece_bytes; /* 0: ENCRYPTED_PIECE_BYTES, the most. */
     void (*changed)(void *impl, struct shard *s); /* Role, leader or failure changed. */
+    void (*woken)(void *impl);                    /* As in machine_ops. */
     void *impl;
 };
 

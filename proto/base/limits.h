@@ -492,6 +492,9 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define BANK_LIST_MAX 1024              /* Names in one answer of an endpoint, */
 #define BANK_VISITS_MAX 100000          /* and those that are looked at for it. */
 #define BANK_FAILURES_MAX 8             /* Of one endpoint, kept to be shown. */
+#define PROBES_AT_ONCE 128              /* That no file waits for, of a node; further ones begin */
+#define PROBES_LATER_MS 3000            /* so much later, */
+#define PROBE_EVERY_MS 3                /* and one after the other. */
 #define PROBE_BEFORE_MS (15ll * 60000)  /* probe_before, when not set. */
 #define PROBE_BEFORE_MIN_MS 60000
 #define PROBE_BEFORE_MAX_MS (24ll * 3600 * 1000)
@@ -670,6 +673,8 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 
 /* --- Memory and texts --------------------------------------------------- */
 #define MEMORY_KEPT_MAX_BYTES (256 << 20) /* Free ones at the end of a heap of malloc's. */
+#define MEMORY_IDLE_MS 5000               /* They go back to the system when a node has for so long */
+#define MEMORY_IDLE_PERCENT 3             /* used less of a core than this. */
 #define MALLOC_CACHED_PIECES 7            /* Freed ones of one size that a thread keeps, in glibc. */
 #define MALLOC_CACHED_MAX_BYTES 1040      /* The largest of them, */
 #define MALLOC_SIZE_STEP 16               /* and how much larger one size is than the one before. */

@@ -18,8 +18,8 @@ struct task {
     void (*run)(struct task *task);
     bool armed; /* Set by the loop. Read only for others. */
     union {
-        void *ptr[16];
-        uint64_t u64[16];
+        void *ptr[6];
+        uint64_t u64[6];
     } priv; /* The loop's. */
 };
 
@@ -29,8 +29,8 @@ struct work {
     void (*run)(struct work *work);  /* On a worker: may block, must not touch loop state. */
     void (*done)(struct work *work); /* On the loop. */
     union {
-        void *ptr[24];
-        uint64_t u64[24];
+        void *ptr[2];
+        uint64_t u64[2];
     } priv;
 };
 

@@ -93,6 +93,10 @@ static void fall_asleep(struct group *g)
     s->epoch = d->epoch;
     d->count++;
     loop_cancel(g->o.loop, &g->timer);
+    /* Room for the messages of a step, a third of what a group takes; the next step makes it anew. */
+    raft_free(g->raft.messages);
+    g->raft.messages = NULL;
+    g->raft.n_messages_cap = 0;
 }
 
 static void get_up(struct group *g)
@@ -132,6 +136,9 @@ static void wake(struct group *g)
         p->heard_ms = at_ms > p->heard_ms ? at_ms : p->heard_ms;
     }
     group_later(g);
+    if (g->o.machine.ops->woken != NULL) {
+        g->o.machine.ops->woken(g->o.machine.impl);
+    }
 }
 
 void group_wake(struct group *g)

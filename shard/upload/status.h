@@ -23,11 +23,12 @@ struct shard_upload_totals {
     uint64_t files_count, sent_bytes, size_bytes;
 };
 
-/* Bytes of files that a node has in memory, of all its shards. Any thread. */
+/* What the shards of a node share: bytes of files in memory, and the pace of probes. Any thread. */
 struct shard_memory {
     _Atomic uint64_t uploads;                /* On their way to banks that answer. */
     _Atomic uint64_t copies;                 /* To the audit directory: they hold up no upload. */
     _Atomic uint64_t banks[NODE_BANK_PARTS]; /* On their way to banks, by a hash of the bank's place. */
+    _Atomic uint64_t probed_ms; /* Monotonic: the turn of the newest probe that no file waits for. */
 };
 
 #endif

@@ -93,9 +93,12 @@ void uploads_stop(struct uploads *us)
 
 void uploads_need_probe(struct upload_way *w)
 {
+    struct upload *u = find(w->uploads, w, 0);
     w->is_probed = false;
-    if (find(w->uploads, w, 0) == NULL) {
+    if (u == NULL) {
         (void)add(w, 0);
+    } else if (u->tries == 0) {
+        u->due_ms = 0; /* It may have been put off. */
     }
 }
 
@@ -547,8 +550,10 @@ void uploads_look(struct uploads *us)
     }
     upload_ways_open(us);
     for (struct upload_way *w = us->ways; w != NULL; w = w->next) {
-        if (!w->is_probed && upload_way_is_wanted(w)) {
+        if (!w->is_probed && upload_way_has_files(w)) {
             uploads_need_probe(w);
+        } else if (!w->is_probed && upload_way_is_wanted(w) && find(us, w, 0) == NULL) {
+            add(w, 0)->due_ms = upload_way_probe_turn(w);
         }
     }
     proceed(us);

@@ -60,6 +60,9 @@ void upload_leave_node(struct upload *u);
 struct upload_way *upload_way_of(struct uploads *us, struct span stream);
 /* All that the settings (not NULL) have. */
 void upload_ways_open(struct uploads *us);
+bool upload_way_has_files(const struct upload_way *w);
+/* When (monotonic ms; 0: at once) a probe is due that no file waits for. */
+uint64_t upload_way_probe_turn(const struct upload_way *w);
 /* Do the settings have it, or is there a file for it? */
 bool upload_way_is_wanted(const struct upload_way *w);
 void upload_ways_forget(struct uploads *us);

@@ -39,6 +39,31 @@ void upload_ways_open(struct uploads *us)
     }
 }
 
+bool upload_way_has_files(const struct upload_way *w)
+{
+    const struct upload *u = w->uploads->head;
+    while (u != NULL && (u->way != w || u->file == 0)) {
+        u = u->next;
+    }
+    return u != NULL;
+}
+
+/* A new leader probes, so that people hear of a bank that can't be reached before a file is due. A node that takes over
+ * thousands of shards has better things to do in that moment: behind the first ones their probes are spread. Two lanes
+ * may take the same turn, which does no harm. */
+uint64_t upload_way_probe_turn(const struct upload_way *w)
+{
+    struct duty_env *e = w->uploads->env;
+    if (e->memory == NULL) {
+        return 0;
+    }
+    uint64_t now_ms = loop_now_ms(e->loop);
+    uint64_t last_ms = atomic_load(&e->memory->probed_ms);
+    uint64_t turn_ms = (last_ms > now_ms ? last_ms : now_ms) + PROBE_EVERY_MS;
+    atomic_store(&e->memory->probed_ms, turn_ms);
+    return turn_ms <= now_ms + (uint64_t)PROBES_AT_ONCE * PROBE_EVERY_MS ? 0 : turn_ms + PROBES_LATER_MS;
+}
+
 bool upload_way_is_wanted(const struct upload_way *w)
 {
     const struct shard_settings *s = &w->uploads->env->settings->s.shard;
@@ -46,10 +71,7 @@ bool upload_way_is_wanted(const struct upload_way *w)
     for (size_t i = 0; i < s->streams_count; i++) {
         is_wanted = is_wanted || (span_is(s->streams[i].name, w->stream) && !s->streams[i].stays);
     }
-    for (const struct upload *u = w->uploads->head; u != NULL; u = u->next) {
-        is_wanted = is_wanted || (u->way == w && u->file != 0);
-    }
-    return is_wanted;
+    return is_wanted || upload_way_has_files(w);
 }
 
 void upload_ways_forget(struct uploads *us)

@@ -20,6 +20,11 @@ void memory_keep(void)
     (void)mallopt(M_TOP_PAD, MEMORY_HEAP_BYTES); /* Else a thread's heap goes with its last piece. */
 }
 
+void memory_return(void)
+{
+    (void)malloc_trim(0);
+}
+
 void memory_begin(void)
 {
     json_malloc_t allocate;

@@ -11,6 +11,8 @@ void memory_begin(void);
 /* For a node, whose loops must not stand still: what is freed stays with the process, up
  * to MEMORY_KEPT_MAX_BYTES a heap, and is used again. Before other threads start. */
 void memory_keep(void);
+/* Gives all free pages back to the system. Any thread; other threads wait in malloc meanwhile, up to tens of ms. */
+void memory_return(void);
 
 /* Between these two, on one thread, what anything frees is overwritten: for libraries that are given
  * a secret and leave copies of it behind. Any number of threads at once; not nested. Costs about

@@ -13,10 +13,12 @@
 #include "supervisor/daemon/backups.h"
 #include "supervisor/daemon/banks/bank_agent.h"
 #include "supervisor/daemon/certificates.h"
+#include "supervisor/daemon/daemon_impl.h"
 #include "supervisor/daemon/data_dir.h"
 #include "supervisor/daemon/descriptors.h"
 #include "supervisor/daemon/exporter.h"
 #include "supervisor/daemon/http/http.h"
+#include "supervisor/daemon/idle.h"
 #include "supervisor/daemon/intake.h"
 #include "supervisor/daemon/key_source.h"
 #include "supervisor/daemon/logging.h"
@@ -33,40 +35,6 @@
 #include "supervisor/base/zoneinfo.h"
 #include "supervisor/node/node.h"
 #include "supervisor/verbs/table.h"
-
-#define PATH_SIZE (ADDRESS_SIZE_MAX + 32)
-
-struct daemon_lane {
-    struct uvloop *loop;
-    struct kv kv; /* ops NULL: neither it nor the journal is open. */
-    struct disk journal;
-    struct bank *bank;
-    struct poster *poster;
-    struct task give_up, freeze;
-    struct daemon *daemon;
-};
-
-struct daemon {
-    const struct node_config *config;
-    const struct daemon_host *host; /* NULL: the process is the node's. */
-    struct daemon_lane lanes[LANES_MAX];
-    size_t lanes_count;
-    struct bank_agent *banks; /* On the loop of lane 0, which runs longest. */
-    struct posts *posts;      /* To programs of others, on a loop of its own. */
-    struct peers *peers;
-    struct server *server;
-    struct http *http; /* NULL: the key http is absent. */
-    struct node *node;
-    char spool_dir[PATH_SIZE];
-    struct allowed allowed;
-    struct bank_node bank_node;
-    struct certificates certificates; /* With the key tls. */
-    struct task renew;
-    struct notify notify;
-    struct participants participants;
-    struct intake *intake;
-    _Atomic bool is_frozen;
-};
 
 static bool failed(const struct daemon *d, const char *what, const char *why)
 {
@@ -143,65 +111,13 @@ static void give_up_arm(struct task *t)
     loop_after(uvloop_seam(l->loop), &l->give_up, LEAVE_MAX_MS);
 }
 
-/* --- Certificates ------------------------------------------------------------------------------------ */
-
-static bool is_sealed(const struct daemon *d)
-{
-    return d->config->tls.cert[0] != '\0';
-}
-
-static void renew(struct daemon *d)
-{
-    struct log_scope scope = {.node = d->config->node};
-    char why[512];
-    enum sg_err err = certificates_renew(&d->certificates, why, sizeof why);
-    if (err == SG_OK) {
-        peers_identity(d->peers, d->certificates.nodes);
-        server_identity(d->server, d->certificates.clients);
-        if (d->http != NULL) {
-            http_identity(d->http, d->certificates.clients);
-        }
-        node_certificate(d->node, tls_identity_expires_s(d->certificates.nodes), "");
-        logger_line(LOG_INFO, &scope, "tls.renewed", "cert=%s", LOG_TEXT(d->config->tls.cert));
-    } else if (err != SG_EXISTS) {
-        node_certificate(d->node, tls_identity_expires_s(d->certificates.nodes), why);
-        logger_line(LOG_WARN, &scope, "tls.not_renewed", "why=%s", LOG_TEXT(why));
-    }
-}
-
-static void on_renew(struct task *t)
-{
-    struct daemon *d = CONTAINER_OF(t, struct daemon, renew);
-    renew(d);
-    loop_after(uvloop_seam(d->lanes[0].loop), t, CERTIFICATE_LOOK_MS);
-}
-
-/* Before anything listens. */
-static bool certificates_make(struct daemon *d)
-{
-    char why[512];
-    if (is_sealed(d) && certificates_open(&d->config->tls, &d->certificates, why, sizeof why) != SG_OK) {
-        return failed(d, "tls", why);
-    }
-    return true;
-}
-
-static void certificates_watch(struct daemon *d)
-{
-    if (is_sealed(d)) {
-        node_certificate(d->node, tls_identity_expires_s(d->certificates.nodes), "");
-        d->renew.run = on_renew;
-        loop_after(uvloop_seam(d->lanes[0].loop), &d->renew, CERTIFICATE_LOOK_MS);
-    }
-}
-
 static void on_signal(void *impl, int signo)
 {
     struct daemon *d = impl;
     if (signo == SIGHUP) {
         logging_renew();
-        if (is_sealed(d)) {
-            renew(d);
+        if (daemon_has_tls(d)) {
+            daemon_renew_certificates(d);
         }
         return;
     }
@@ -266,6 +182,16 @@ static const struct link_events link_events = {
     .frame = on_frame, .peer_up = on_peer_up, .peer_down = on_peer_down};
 
 /* --- Opening ------------------------------------------------------------------------------ */
+
+/* Before anything listens. */
+static bool certificates_make(struct daemon *d)
+{
+    char why[512];
+    if (daemon_has_tls(d) && certificates_open(&d->config->tls, &d->certificates, why, sizeof why) != SG_OK) {
+        return failed(d, "tls", why);
+    }
+    return true;
+}
 
 static bool lane_make(struct daemon *d, unsigned i)
 {
@@ -345,7 +271,7 @@ static void on_participants_trouble(void *impl, const char *why)
 static bool on_sign(void *impl, struct span data, struct bytes *signature, struct bytes *certificate)
 {
     const struct daemon *d = impl;
-    return is_sealed(d) && tls_identity_sign(d->certificates.nodes, data, signature, certificate);
+    return daemon_has_tls(d) && tls_identity_sign(d->certificates.nodes, data, signature, certificate);
 }
 
 static bool node_make(struct daemon *d)
@@ -544,7 +470,7 @@ static bool manager_open(struct daemon *d)
 static void begin(struct daemon *d)
 {
     struct loop *loop = uvloop_seam(d->lanes[0].loop);
-    certificates_watch(d);
+    daemon_watch_certificates(d);
     exporter_begin(d->config, loop, d->node);
     d->intake = intake_begin(d->config, loop, d->node);
     posts_begin(d->posts);
@@ -573,6 +499,7 @@ int daemon_run(const struct node_config *config)
 {
     static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
     struct daemon d = {.config = config, .lanes_count = config->lanes + config->own_lanes};
+    struct idle idle;
     logging_begin(config);
     if (!daemon_open(&d) || !manager_open(&d)) {
         daemon_close(&d);
@@ -580,6 +507,7 @@ int daemon_run(const struct node_config *config)
     }
     uvloop_on_signals(d.lanes[0].loop, signals, 3, on_signal, &d);
     logging_watch(uvloop_seam(d.lanes[0].loop));
+    idle_watch(&idle, uvloop_seam(d.lanes[0].loop));
     begin(&d);
     notify_ready(&d.notify);
     turn(&d);

@@ -10,7 +10,7 @@
 #include "supervisor/node/pace.h"
 
 #define TICK_MS 50
-#define LOST_GROUPS_A_TURN 64
+#define LOST_GROUPS_A_TURN 256
 
 #define STORE_LOST                                                                                       \
     "the data directory was moved or deleted while the node was running: what it would acknowledge now " \
@@ -131,6 +131,7 @@ struct lane_slot *lane_slot_add(struct lane *l, uint64_t group)
     l->slots[at] = s;
     l->slots_count++;
     atomic_fetch_add(&l->replicas, 1);
+    lane_slot_stir(s);
     return s;
 }
 
@@ -179,6 +180,8 @@ static void order_run(struct task *t)
         s = lane_slot_add(l, order->group);
         lane_slot_stage(s, SLOT_IS_AWAY);
     }
+    lane_slot_stir(s);
+    s->is_placed = false;
     s->preferred = order->preferred;
     s->preferred_else = order->preferred_else;
     bytes_set(&s->settings, span_bytes(&order->settings));
@@ -218,6 +221,7 @@ static void level_run(struct task *t)
     l->level = order->level;
     memcpy(l->level_program, order->program, sizeof l->level_program);
     lane_journal_look(l);
+    lane_stir_all(l);
     if (l->level >= LEVEL_SLEEP && !l->leaving) {
         dormitory_begin(l->dormitory);
     }
@@ -278,6 +282,7 @@ static void keys_run(struct task *t)
 {
     struct keys_order *order = CONTAINER_OF(t, struct keys_order, task);
     struct lane *l = order->lane;
+    lane_stir_all(l);
     for (size_t i = 0; !l->leaving && i < l->slots_count; i++) {
         if (l->slots[i]->shard != NULL) {
             shard_keys_changed(l->slots[i]->shard);
@@ -310,6 +315,7 @@ static void reach_run(struct task *t)
     struct reach_order *order = CONTAINER_OF(t, struct reach_order, task);
     struct lane_slot *s = lane_slot(order->lane, order->group);
     if (s != NULL) {
+        lane_slot_stir(s);
         s->reach = order->view;
         s->reach_ms = loop_now_ms(order->lane->loop);
     }
@@ -435,6 +441,37 @@ out:
 
 /* --- Tick --------------------------------------------------------------------------------- */
 
+/* Slots at rest have the lane's level and its newest key, and lack nothing. */
+static void slots_tick(struct lane *l, uint64_t now)
+{
+    uint32_t lowest = 0;
+    uint32_t keyed = keyring_wanted(l->keys);
+    uint32_t leaders = 0;
+    uint64_t missing = 0;
+    uint64_t rekey_left = 0;
+    for (size_t i = 0; !l->leaving && i < l->stirred_count; i++) {
+        struct lane_slot *s = l->stirred[i];
+        uint32_t level = s->led_since_ms != 0 ? shard_level(s->shard) : 0;
+        lowest = level != 0 && (lowest == 0 || level < lowest) ? level : lowest;
+        leaders += s->counted_leader;
+        missing += s->shard != NULL ? shard_files_missing(s->shard) : 0;
+        rekey_left += s->shard != NULL ? shard_rekey_left(s->shard) : 0;
+        bool stores_nothing = s->stage == SLOT_IS_AWAY || s->stage == SLOT_AWAITS;
+        uint32_t own = s->shard != NULL ? shard_keyed(s->shard) : stores_nothing ? keyed : 0;
+        keyed = own < keyed ? own : keyed;
+        lane_slot_drill_tick(s);
+        lane_slot_salvage(s);
+        if (s->shard == NULL && !s->opening && s->reopen_ms != 0 && now >= s->reopen_ms) {
+            lane_slot_open(s);
+        }
+    }
+    atomic_store(&l->level_lowest, lowest == 0 && leaders < atomic_load(&l->leaders) ? l->level : lowest);
+    atomic_store(&l->files_missing, missing);
+    atomic_store(&l->rekey_left, rekey_left);
+    atomic_store(&l->keyed, keyed);
+    atomic_store(&l->asleep, (uint32_t)dormitory_count(l->dormitory));
+}
+
 static void lane_tick(struct task *t)
 {
     struct lane *l = CONTAINER_OF(t, struct lane, tick);
@@ -451,29 +488,8 @@ static void lane_tick(struct task *t)
         lane_lead_tick(l);
         lane_place_tick(l, true);
         lane_standby_tick(l);
-        uint32_t lowest = 0;
-        uint32_t keyed = keyring_wanted(l->keys);
-        uint64_t missing = 0;
-        uint64_t rekey_left = 0;
-        for (size_t i = 0; !l->leaving && i < l->slots_count; i++) {
-            struct lane_slot *s = l->slots[i];
-            uint32_t level = s->led_since_ms != 0 ? shard_level(s->shard) : 0;
-            lowest = level != 0 && (lowest == 0 || level < lowest) ? level : lowest;
-            missing += s->shard != NULL ? shard_files_missing(s->shard) : 0;
-            rekey_left += s->shard != NULL ? shard_rekey_left(s->shard) : 0;
-            bool stores_nothing = s->stage == SLOT_IS_AWAY || s->stage == SLOT_AWAITS;
-            uint32_t own = s->shard != NULL ? shard_keyed(s->shard) : stores_nothing ? keyed : 0;
-            keyed = own < keyed ? own : keyed;
-            lane_slot_drill_tick(s);
-            lane_slot_salvage(s);
-            if (s->shard == NULL && !s->opening && s->reopen_ms != 0 && now >= s->reopen_ms) {
-                lane_slot_open(s);
-            }
-        }
-        atomic_store(&l->level_lowest, lowest);
-        atomic_store(&l->files_missing, missing);
-        atomic_store(&l->rekey_left, rekey_left);
-        atomic_store(&l->keyed, keyed);
+        slots_tick(l, now);
+        lane_rest(l);
     }
     lane_place_tick(l, false);
     if (l->leaving) {

@@ -139,6 +139,8 @@ struct lane_slot {
         counted_ms; /* Monotonic: its group may have counted on it then, though it is to go; 0: it is not. */
     struct catalog_place place; /* By the catalog, when is_ordered. */
     bool is_ordered;
+    bool is_placed;  /* Of a leader: at its last look the replicas were those. */
+    bool is_stirred; /* lane_rest.c */
     struct replica_job replica_job;
     uint64_t judged_floor;        /* The replica is known not to be below it (place.floor). */
     struct lane_loading *loading; /* With SLOT_LOADS. */
@@ -182,6 +184,8 @@ struct lane {
     const _Atomic uint32_t *keyless;    /* Nodes without the newest key, a bit each (id - 1). */
     struct lane_slot **slots;           /* Ascending by group. */
     size_t slots_count, slots_cap;
+    struct lane_slot **stirred; /* Those of them that ticks look at, in no order. */
+    size_t stirred_count, stirred_cap;
     struct lane_slot *to_open, *to_open_last; /* First in, first out. */
     size_t openings_count;                    /* Read at this moment; at most OPENINGS_MAX. */
     /* Groups that its owner runs here, by number: the catalog and the audit trail; NULL: not open. */
@@ -206,12 +210,13 @@ struct lane {
     struct writer_stats written;                 /* As of the last look; */
     struct slowness slowness;                    /* and what that found. */
     uint64_t spread_ms;                          /* Monotonic: a node came, or its drain ended; 0: never. */
-    size_t drain_next;                           /* The slot that is looked at next. */
+    size_t spread_next, drain_next;              /* The slot that is looked at next. */
     uint64_t opened_ms;                          /* The store. */
     bool is_moving;                              /* An operation waits for some group here, or one leaves. */
     uint64_t placed_ms;                          /* When what operations wait for was last looked at. */
     uint64_t each_second_ms;                     /* When store and preferred leaders were last looked at. */
-    _Atomic uint32_t leaders, replicas, stopped; /* For other threads to read. */
+    _Atomic uint32_t leaders, replicas, stopped; /* For other threads to read, */
+    _Atomic uint32_t asleep;                     /* as this, which is a second old. */
     uint32_t level; /* Where the catalog stands, as this node knows it; 0: not known yet. */
     char level_program[NAME_SIZE_MAX + 1]; /* The first that speaks it. */
     _Atomic uint64_t files_missing;        /* Sealed, and their bytes not stored yet. */
@@ -320,6 +325,13 @@ struct lane_piece {
 bool lane_slot_wants_piece(const struct lane_slot *s, uint64_t *number);
 /* That one. SG_OK: done() will come. SG_INVALID: it is another. SG_BUSY: the store has no room. */
 MUST_USE enum sg_err lane_slot_load(struct lane_slot *s, struct lane_piece *p);
+
+/* --- Which slots a tick looks at (lane_rest.c) ------------------------------------------------ */
+
+void lane_slot_stir(struct lane_slot *s);
+void lane_stir_all(struct lane *l);
+/* Each second, behind all looks: those that need none are left out from now on. */
+void lane_rest(struct lane *l);
 
 /* --- Drills (lane_drill.c) ------------------------------------------------------------------ */
 

@@ -40,6 +40,7 @@ enum sg_err lane_slot_drill(struct lane_slot *s, enum lane_drill what, uint64_t 
         return SG_BUSY;
     }
     s->silent_until_ms = loop_now_ms(s->lane->loop) + for_ms;
+    lane_slot_stir(s);
     dormitory_alarm(s->lane->dormitory); /* Replicas that sleep would not miss it. */
     s->hears = what == LANE_DRILL_CUT;
     s->dies = what == LANE_DRILL_DIES; /* Not here: who asks for it may be called by the shard. */

@@ -235,8 +235,11 @@ void lane_lead_tick(struct lane *l)
     l->clock_verdict = j.own.verdict;
     l->clocks_off = j.off;
     l->without_key = atomic_load(l->keyless);
-    for (size_t i = 0; !l->leaving && i < l->slots_count; i++) {
-        struct lane_slot *s = l->slots[i];
+    if (is_other || j.own.verdict == DUTY_CLOCK_OFF || atomic_load(&l->board->slow_lanes) != 0) {
+        lane_stir_all(l);
+    }
+    for (size_t i = 0; !l->leaving && i < l->stirred_count; i++) {
+        struct lane_slot *s = l->stirred[i];
         if (is_other && s->led_since_ms != 0) {
             shard_clock_changed(s->shard);
         }

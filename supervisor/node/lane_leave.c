@@ -113,6 +113,7 @@ void lane_release(struct lane *l)
         mem_free(l->slots[i]);
     }
     mem_free(l->slots);
+    mem_free(l->stirred);
     dormitory_free(l->dormitory);
     outbox_free(l->outbox);
     writer_free(l->writer);

@@ -76,6 +76,8 @@ void lane_slot_count(struct lane_slot *s)
 {
     const struct node_options *o = s->lane->options;
     bool leads = s->led_since_ms != 0;
+    lane_slot_stir(s);
+    s->is_placed = s->is_placed && leads;
     if (o->leads != NULL && leads != s->counted_leader) {
         o->leads(o->impl, (struct aba){(uint32_t)s->group}, leads);
     }
@@ -102,6 +104,11 @@ static void shard_changed(void *impl, struct shard *shard)
     }
     lane_slot_count(s);
     s->lane->events.changed(s->lane->impl, s->lane);
+}
+
+static void shard_woken(void *impl)
+{
+    lane_slot_stir(impl);
 }
 
 /* --- One shard ----------------------------------------------------------------------- */
@@ -147,6 +154,7 @@ static void slot_begin(struct lane_slot *s, struct group_stored *stored)
         .keys = s->lane->keys,
         .memory = s->lane->files,
         .changed = shard_changed,
+        .woken = shard_woken,
         .impl = s,
     };
     enum sg_err err;

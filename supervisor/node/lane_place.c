@@ -38,6 +38,7 @@ void lane_slot_stage(struct lane_slot *s, enum slot_stage stage)
         atomic_fetch_add(&s->lane->replicas, 1);
     }
     s->stage = stage;
+    lane_slot_stir(s);
 }
 
 static void submit(struct lane_slot *s,
@@ -257,6 +258,7 @@ static void lead(struct lane_slot *s, bool is_second)
         group_place(shard_group(s->shard), &wish, !shard_is_near_cutoff(s->shard, why, sizeof why));
     struct message_placing now = {
         .group = s->group, .version = wanted->version, .step = p.step, .node = p.node, .left = p.left};
+    s->is_placed = p.step == GROUP_IS_PLACED;
     if (is_second && p.silent != 0) {
         call_in(s, p.silent);
     }
@@ -275,8 +277,8 @@ void lane_place_tick(struct lane *l, bool is_second)
     }
     l->placed_ms = now;
     l->is_moving = false;
-    for (size_t i = 0; i < l->slots_count; i++) {
-        struct lane_slot *s = l->slots[i];
+    for (size_t i = 0; i < l->stirred_count; i++) {
+        struct lane_slot *s = l->stirred[i];
         if (lane_slot_restore_tick(s)) {
             l->is_moving = true;
             continue;

@@ -39,8 +39,8 @@ void lane_standby_tick(struct lane *l)
 {
     uint32_t behind[NODES_MAX] = {0};
     uint64_t now = loop_now_ms(l->loop);
-    for (size_t i = 0; i < l->slots_count; i++) {
-        struct lane_slot *s = l->slots[i];
+    for (size_t i = 0; i < l->stirred_count; i++) {
+        struct lane_slot *s = l->stirred[i];
         if (s->led_since_ms == 0 || s->place.listeners_count == 0) {
             memset(s->standbys, 0, sizeof s->standbys);
         } else {

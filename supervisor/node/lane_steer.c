@@ -16,6 +16,7 @@
 #define MOVE_GAP_MS 900         /* Between two leaders of a node that move: one at each look. */
 #define SPREAD_AFTER_MS 60000   /* A node that came stays, */
 #define SPREAD_UNTIL_MS 3600000 /* and is new for so long. */
+#define SPREAD_GROUPS_A_LOOK 512
 #define DRAIN_GROUPS_A_TURN 64
 #define DRAIN_AGAIN_MS 3000 /* Whoever did not take over keeps a shard waiting. */
 
@@ -47,6 +48,7 @@ static void steer_run(struct task *t)
     l->drained = s->drained;
     l->drain_is_forced = s->is_forced;
     l->is_paused = s->is_paused;
+    lane_stir_all(l);
     for (size_t i = 0; i < l->slots_count; i++) {
         l->slots[i]->pinned = 0;
         l->slots[i]->stays[0] = '\0';
@@ -288,6 +290,17 @@ static bool slot_spread(struct lane_slot *s, uint64_t now)
     return to != 0 && slot_move(s, to, "spread");
 }
 
+/* Does a node lead at least two fewer than this one? */
+static bool has_poorer(const struct lane *l)
+{
+    uint32_t own = atomic_load(&l->board->leaders[l->self->id - 1]);
+    bool has = false;
+    for (size_t i = 0; i < NODES_MAX && own > 1; i++) {
+        has = has || (l->linked[i] && atomic_load(&l->board->leaders[i]) < own - 1);
+    }
+    return has;
+}
+
 void lane_wanted_tick(struct lane *l)
 {
     uint64_t now = loop_now_ms(l->loop);
@@ -295,8 +308,13 @@ void lane_wanted_tick(struct lane *l)
                   now - l->spread_ms < SPREAD_UNTIL_MS && !l->is_paused;
     bool has_moved = now - atomic_load(&l->board->moved_ms) < MOVE_GAP_MS;
 
-    for (size_t i = 0; i < l->slots_count && !has_moved; i++) {
-        struct lane_slot *s = l->slots[i];
-        has_moved = s->led_since_ms != 0 && (slot_return(s, now) || (is_new && slot_spread(s, now)));
+    for (size_t i = 0; i < l->stirred_count && !has_moved; i++) {
+        has_moved = l->stirred[i]->led_since_ms != 0 && slot_return(l->stirred[i], now);
+    }
+    /* Each look goes on where the last one ended: none is long where nothing can be spread. */
+    bool spreads = is_new && has_poorer(l);
+    for (size_t i = 0; spreads && i < l->slots_count && i < SPREAD_GROUPS_A_LOOK && !has_moved; i++) {
+        struct lane_slot *s = l->slots[l->spread_next++ % l->slots_count];
+        has_moved = s->led_since_ms != 0 && slot_spread(s, now);
     }
 }

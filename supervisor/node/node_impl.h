@@ -46,6 +46,7 @@ struct node {
     struct group *catalog;
     struct catalog_model *model;  /* Never NULL once running. */
     struct digest catalog_digest; /* Of its objects, at the model's version. */
+    uint64_t catalog_set;         /* The set hash of the rows that the model was read from; 0: not known. */
     uint64_t catalog_told;        /* The version of the catalog that the lanes have their orders of; */
     uint32_t catalog_told_level;  /* and its level. 0: none yet. */
     struct bytes turns_told;      /* struct turn_told of each shard, ascending (reconcile.c). */

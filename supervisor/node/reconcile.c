@@ -96,11 +96,17 @@ static enum sg_err model_read(struct node *n, struct rows *rows)
     if (err == SG_NOTFOUND) {
         return SG_OK;
     }
+    if (err == SG_OK && applied.has_set && n->catalog_told != 0 && applied.set == n->catalog_set) {
+        return SG_OK; /* A new leader's first entry, or a refused command: the model has these rows. */
+    }
     if (err == SG_OK && applied.has_set) {
         err = rows_expect_set(rows, applied.set);
     }
+    n->catalog_set = 0;
     err = err == SG_OK ? catalog_model_load(n->model, rows) : err;
-    return err == SG_OK ? catalog_digest(rows, &n->catalog_digest) : err;
+    err = err == SG_OK ? catalog_digest(rows, &n->catalog_digest) : err;
+    n->catalog_set = err == SG_OK && applied.has_set ? applied.set : 0;
+    return err;
 }
 
 static void model_refresh(struct node *n)

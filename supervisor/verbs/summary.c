@@ -2,38 +2,12 @@
 
 #include <stdarg.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "proto/base/mem.h"
 #include "shard/ach/order.h"
 #include "shard/ach/window.h"
 #include "supervisor/node/node_impl.h"
 #include "supervisor/verbs/view_disagreement.h"
-
-#define SUMMARY_SLOTS_A_TURN 256
-
-struct summary_gather;
-
-struct lane_part {
-    struct task task;
-    struct work work;
-    int64_t now_ms;
-    struct summary_gather *gather;
-    struct lane *lane;
-    struct shard_summary *shards;
-    size_t shards_count;
-};
-
-struct summary_gather {
-    struct call *call;
-    void (*digest)(struct call *c, const struct summary *s);
-    void (*done)(struct call *c, const struct summary *s);
-    struct lane_part parts[LANES_MAX];
-    size_t left;
-    struct work work;
-    struct summary summary;
-};
 
 /* Every trouble is counted, the first ones are told. */
 static void PRINTF_LIKE(3, 4) trouble(struct shard_summary *out, const char *kind, const char *fmt, ...)
@@ -269,8 +243,7 @@ static void fill_leading(struct shard_summary *out, const struct lane_slot *s, c
     (void)snprintf(out->stays, sizeof out->stays, "%s", s->stays);
 }
 
-/* What the lane knows. */
-static void fill_live(struct shard_summary *out, const struct lane *l, struct lane_slot *s)
+void summary_fill_live(struct shard_summary *out, const struct lane *l, struct lane_slot *s)
 {
     struct shard_status st;
 
@@ -438,162 +411,12 @@ static void fill_figures(struct shard_summary *out, struct rows *rows, int64_t n
     arena_release(&a);
 }
 
-/* --- A lane's part: the loop's figures some shards a turn, then the rows elsewhere ------- */
-
-static void part_read(struct work *w)
+void summary_fill_stored(struct shard_summary *out, struct rows *rows, const struct call *c, int64_t now_ms)
 {
-    struct lane_part *p = CONTAINER_OF(w, struct lane_part, work);
-    struct lane *l = p->lane;
-    struct rows rows;
-    struct kv_txn *txn;
-    bool is_metrics = p->gather->call->request.kind == REQUEST_METRICS;
-    bool only_led = is_metrics || p->gather->call->request.kind == REQUEST_LEADERS;
-    bool can_read = kv_begin(l->kv, false, &txn) == SG_OK;
-
-    if (can_read) {
-        rows_init(&rows, l->kv, txn, 0);
+    fill_rows(out, rows, now_ms);
+    if (c->request.kind == REQUEST_METRICS) {
+        fill_figures(out, rows, now_ms);
+    } else if (request_flag(&c->request, "day")) {
+        fill_day(out, rows, &c->node->options, now_ms);
     }
-    for (size_t i = 0; i < p->shards_count; i++) {
-        struct shard_summary *one = &p->shards[i];
-        if (!can_read) {
-            (void)snprintf(one->why, sizeof one->why, "its store cannot be read");
-        } else if (one->is_open && (!only_led || one->leader == l->self->id)) { /* Its leader tells. */
-            fill_rows(one, &rows, p->now_ms);
-            if (is_metrics) {
-                fill_figures(one, &rows, p->now_ms);
-            } else if (request_flag(&p->gather->call->request, "day")) {
-                fill_day(one, &rows, &p->gather->call->node->options, p->now_ms);
-            }
-        }
-    }
-    if (can_read) {
-        rows_release(&rows);
-        kv_abort(l->kv, txn);
-    }
-}
-
-static void part_back(struct task *t);
-
-static void part_read_done(struct work *w)
-{
-    struct lane_part *p = CONTAINER_OF(w, struct lane_part, work);
-    p->task.run = part_back;
-    if (p->lane->number == 0) {
-        part_back(&p->task);
-    } else {
-        loop_post(p->gather->call->node->lanes[0].loop, &p->task);
-    }
-}
-
-/* The first slot behind the last one taken: others may have come in between. */
-static size_t part_position(const struct lane_part *p)
-{
-    const struct lane *l = p->lane;
-    size_t low = 0;
-    size_t high = p->shards_count == 0 ? 0 : l->slots_count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (l->slots[middle]->group <= p->shards[p->shards_count - 1].group) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
-static void part_run(struct task *t)
-{
-    struct lane_part *p = CONTAINER_OF(t, struct lane_part, task);
-    struct lane *l = p->lane;
-    size_t at = part_position(p);
-    size_t end = l->slots_count - at < SUMMARY_SLOTS_A_TURN ? l->slots_count : at + SUMMARY_SLOTS_A_TURN;
-
-    p->shards = mem_realloc(p->shards, (p->shards_count + end - at + 1) * sizeof *p->shards);
-    for (; at < end; at++) {
-        struct shard_summary *one = &p->shards[p->shards_count++];
-        memset(one, 0, sizeof *one);
-        fill_live(one, l, l->slots[at]);
-    }
-    if (end < l->slots_count) {
-        p->task.run = part_run;
-        loop_after(l->loop, &p->task, 0);
-        return;
-    }
-    p->now_ms = loop_wall_ms(l->loop);
-    p->work = (struct work){.run = part_read, .done = part_read_done};
-    loop_elsewhere(l->loop, WORKER_READ, &p->work);
-}
-
-static int by_group(const void *a, const void *b)
-{
-    const struct shard_summary *x = a;
-    const struct shard_summary *y = b;
-    return x->group < y->group ? -1 : x->group > y->group;
-}
-
-static void gather_join(struct work *w)
-{
-    struct summary_gather *g = CONTAINER_OF(w, struct summary_gather, work);
-    struct summary *s = &g->summary;
-    size_t lanes = g->call->node->options.lanes_count;
-    size_t count = 0;
-
-    for (size_t i = 0; i < lanes; i++) {
-        count += g->parts[i].shards_count;
-    }
-    s->shards = mem_zalloc(count, sizeof *s->shards);
-    for (size_t i = 0; i < lanes; i++) {
-        for (size_t k = 0; k < g->parts[i].shards_count; k++) {
-            if (!g->parts[i].shards[k].is_elsewhere) {
-                s->shards[s->shards_count++] = g->parts[i].shards[k];
-            }
-        }
-        mem_free(g->parts[i].shards);
-    }
-    if (s->shards_count > 0) {
-        qsort(s->shards, s->shards_count, sizeof *s->shards, by_group);
-    }
-    if (g->digest != NULL) {
-        g->digest(g->call, s);
-    }
-}
-
-static void gather_done(struct work *w)
-{
-    struct summary_gather *g = CONTAINER_OF(w, struct summary_gather, work);
-    g->done(g->call, &g->summary);
-    mem_free(g->summary.shards);
-    mem_free(g);
-}
-
-static void part_back(struct task *t)
-{
-    struct lane_part *p = CONTAINER_OF(t, struct lane_part, task);
-    struct summary_gather *g = p->gather;
-    if (--g->left == 0) {
-        g->work = (struct work){.run = gather_join, .done = gather_done};
-        loop_elsewhere(g->call->node->lanes[0].loop, WORKER_READ, &g->work);
-    }
-}
-
-void summary_gather(struct call *c, void (*digest)(struct call *c, const struct summary *s),
-                    void (*done)(struct call *c, const struct summary *s))
-{
-    struct summary_gather *g = mem_zalloc(1, sizeof *g);
-
-    g->call = c;
-    g->digest = digest;
-    g->done = done;
-    g->left = c->node->options.lanes_count;
-    for (size_t i = 0; i < c->node->options.lanes_count; i++) {
-        g->parts[i].gather = g;
-        g->parts[i].lane = &c->node->lanes[i];
-        g->parts[i].task.run = part_run;
-    }
-    for (size_t i = 1; i < c->node->options.lanes_count; i++) {
-        loop_post(c->node->lanes[i].loop, &g->parts[i].task);
-    }
-    part_run(&g->parts[0].task);
 }

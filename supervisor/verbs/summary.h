@@ -57,6 +57,13 @@ struct summary {
     size_t shards_count;
 };
 
+struct lane;
+struct lane_slot;
+
+/* One shard's: what its lane knows, on that lane's loop; then what its rows know and the request asks for, anywhere. */
+void summary_fill_live(struct shard_summary *out, const struct lane *l, struct lane_slot *s);
+void summary_fill_stored(struct shard_summary *out, struct rows *rows, const struct call *c, int64_t now_ms);
+
 /* Rows are read, and what the lanes found is put together, on read workers. There digest is called with it, too
  * (NULL: nobody is), and then done on lane 0; the summary is borrowed. */
 void summary_gather(struct call *c, void (*digest)(struct call *c, const struct summary *s),

@@ -82,6 +82,12 @@ static void write_counters(struct bytes *out, const struct node *n, bool is_open
     const char *cause;
     metrics_counter(out, is_open, "elections", "Elections that replicas of this node have won.");
     bytes_printf(out, "shardgate_elections_total %" PRIu64 "\n", atomic_load(&n->board.elections));
+    uint32_t asleep = 0;
+    for (size_t i = 0; i < n->options.lanes_count; i++) {
+        asleep += atomic_load(&n->lanes[i].asleep);
+    }
+    metrics_gauge(out, "replicas_asleep", asleep,
+                  "Replicas here that have nothing to do, and no heartbeats.");
     metrics_counter(out, is_open, "frames", "Frames that this node has taken from others.");
     bytes_printf(out, "shardgate_frames_total %" PRIu64 "\n", n->frames_count);
     metrics_counter(out, is_open, "rejections",

@@ -1,7 +1,7 @@
 """scripts/bench many: very many routing numbers that have little to do.
 
---shards of them on three nodes, from one `apply` of a generated file. Measured are: until all have a leader, as each
-node knows; how long `status` and `shards list` take; what idle nodes cost, without a shard and with all of them; from
+--shards of them on three nodes, from one `apply` of a generated file. Measured are: until all have a leader;
+how long `status` and `shards list` take; what idle nodes cost, without a shard and with all of them; from
 SIGKILL of a node until the others lead what it led; and from the start of all three until every shard has a leader, and
 until each has taken a payment."""
 
@@ -22,13 +22,13 @@ LOOKS = 5
 LIMIT_S = 600
 
 
-def all_led(cluster, node):
-    return cluster.ask("status", to=[node])["shards"] == {"total": SHARDS, "without_leader": 0}
+def leads(cluster, node):
+    return next(n["leaders"] for n in cluster.ask("nodes", "list", to=[node])["nodes"] if n["name"] == node.name)
 
 
 def wait_led(cluster, nodes):
-    for node in nodes:
-        until(f"all led, as {node.name} knows", lambda n=node: all_led(cluster, n), LIMIT_S, 0.02)
+    """By what each node counts for itself: `status` looks into every shard, which would be most of what is measured."""
+    until("all are led", lambda: sum(leads(cluster, n) for n in nodes) == SHARDS, LIMIT_S, 0.05)
 
 
 def idle(cluster, quiet_s):
@@ -64,7 +64,7 @@ def apply(cluster, numbers):
 def kill_one(cluster):
     """Seconds until the others lead what it led, and how many that were."""
     victim = cluster.nodes[0]
-    led = next(n["leaders"] for n in cluster.ask("nodes", "list")["nodes"] if n["name"] == victim.name)
+    led = leads(cluster, victim)
     others = cluster.others(victim)
     killed = victim.kill_fast()
     wait_led(cluster, others)
@@ -110,7 +110,7 @@ def main():
           f"{os.getloadavg()[0]:.0f}.\n")
     table(["", "measured", "wanted"], [
         ["one `apply` until it is in force", f"{applied:.1f} s", "30 s"],
-        ["until every node knows all leaders", f"{led:.1f} s", ""],
+        ["until all are led", f"{led:.1f} s", ""],
         ["`status`", f"{status:.2f} s", "1 s"],
         ["`shards list`", f"{listed:.2f} s", "1 s"],
         ["an idle node, CPU", f"{cpu:.2f} % (without shards {cpu_none:.2f} %)", "1 %"],

@@ -211,6 +211,24 @@ static void assert_forward_equal(const struct message_forward *a, const struct m
     assert_int_equal(a->four_eyes, b->four_eyes);
 }
 
+static void assert_compare_equal(const struct message_compare *a, const struct message_compare *b)
+{
+    assert_int_equal(a->kind, b->kind);
+    assert_true(a->term == b->term);
+    assert_true(a->index == b->index);
+    assert_true(a->index_term == b->index_term);
+    assert_true(a->state == b->state);
+    assert_true(a->counted == b->counted && a->is_new == b->is_new);
+}
+
+static void assert_timeout_now_equal(const struct message_timeout_now *a, const struct message_timeout_now *b)
+{
+    assert_int_equal(a->version, b->version);
+    assert_true(a->term == b->term);
+    assert_true(a->last_log_index == b->last_log_index);
+    assert_true(a->last_log_term == b->last_log_term);
+}
+
 static void assert_message_equal(const struct message *a, const struct message *b)
 {
     assert_int_equal(a->kind, b->kind);
@@ -229,30 +247,21 @@ static void assert_message_equal(const struct message *a, const struct message *
         assert_vote_result_equal(&a->request_vote_result, &b->request_vote_result);
         return;
     case MESSAGE_TIMEOUT_NOW:
-        assert_int_equal(a->timeout_now.version, b->timeout_now.version);
-        assert_true(a->timeout_now.term == b->timeout_now.term);
-        assert_true(a->timeout_now.last_log_index == b->timeout_now.last_log_index);
-        assert_true(a->timeout_now.last_log_term == b->timeout_now.last_log_term);
+        assert_timeout_now_equal(&a->timeout_now, &b->timeout_now);
         return;
     case MESSAGE_SNAPSHOT_CHUNK:
         assert_chunk_equal(&a->snapshot_chunk, &b->snapshot_chunk);
         return;
     case MESSAGE_SNAPSHOT_ACK:
-        assert_true(a->snapshot_ack.term == b->snapshot_ack.term);
-        assert_true(a->snapshot_ack.transfer_id == b->snapshot_ack.transfer_id);
+        assert_true(a->snapshot_ack.term == b->snapshot_ack.term &&
+                    a->snapshot_ack.transfer_id == b->snapshot_ack.transfer_id);
         assert_true(a->snapshot_ack.received == b->snapshot_ack.received);
         return;
     case MESSAGE_COMPARE:
-        assert_int_equal(a->compare.kind, b->compare.kind);
-        assert_true(a->compare.term == b->compare.term);
-        assert_true(a->compare.index == b->compare.index);
-        assert_true(a->compare.index_term == b->compare.index_term);
-        assert_true(a->compare.state == b->compare.state);
-        assert_true(a->compare.counted == b->compare.counted && a->compare.is_new == b->compare.is_new);
+        assert_compare_equal(&a->compare, &b->compare);
         return;
     case MESSAGE_READ:
-        assert_true(a->read.term == b->read.term);
-        assert_true(a->read.round == b->read.round);
+        assert_true(a->read.term == b->read.term && a->read.round == b->read.round);
         assert_int_equal(a->read.is_answer, b->read.is_answer);
         return;
     case MESSAGE_KEPT:
@@ -267,8 +276,8 @@ static void assert_message_equal(const struct message *a, const struct message *
         assert_true(a->sleep.beat.lane == b->sleep.beat.lane && a->sleep.beat.epoch == b->sleep.beat.epoch);
         return;
     case MESSAGE_JOIN:
-        assert_true(a->join.version == b->join.version && a->join.term == b->join.term);
-        assert_true(a->join.index == b->join.index);
+        assert_true(a->join.version == b->join.version && a->join.term == b->join.term &&
+                    a->join.index == b->join.index);
         return;
     case MESSAGE_HELLO:
         assert_hello_equal(&a->hello, &b->hello);
