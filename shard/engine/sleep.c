@@ -270,17 +270,22 @@ void sleep_receive(struct group *g, uint64_t from, const struct message_sleep *m
         group_wake(g);
         return;
     }
-    if (m->term != g->raft.current_term || m->index != g->last_index || !is_quiet(g) || group_is_asleep(g) ||
+    if (m->term != g->raft.current_term || m->index != g->last_index || !is_quiet(g) ||
         heard_ms(g->o.dormitory, from, &m->beat) == 0) {
         return;
     }
     if (m->kind == SLEEP_ORDER && g->raft.state == RAFT_FOLLOWER && role_leader(g) == from) {
+        /* Libraft has a time for the heartbeat of each follower, and these times need not be the same. So an order may
+         * come without one, to a follower that sleeps by the order before it. */
+        if (group_is_asleep(g)) {
+            wake(g);
+        }
         s->leader = from;
         s->beat = m->beat;
         s->is_relied_on = true;
         send(g, from, SLEEP_AGREED, m->round);
         fall_asleep(g);
-    } else if (m->kind == SLEEP_AGREED && s->is_ordering && m->round == s->round &&
+    } else if (m->kind == SLEEP_AGREED && s->is_ordering && !group_is_asleep(g) && m->round == s->round &&
                group_peer(g, from) != NULL) {
         group_peer(g, from)->beat = m->beat;
         if (leader_may_sleep(g, true)) {
