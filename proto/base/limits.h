@@ -8,10 +8,12 @@
 #include "proto/base/check.h"
 
 /* --- Threads ------------------------------------------------------------ */
-#define READ_WORKERS 4     /* Reads of rows at once on one lane: pages of answers, slices of snapshots. */
-#define FILE_WORKERS 4     /* Files that are built or read whole at once on one lane. */
-#define OPENINGS_MAX 2     /* Of these, for reading the logs of shards that are opened. */
-#define TURN_SLOW_US 25000 /* A loop's turn or a writer's job that takes longer is told. */
+#define READ_WORKERS 4        /* Reads of rows at once on one lane: pages of answers, slices of snapshots. */
+#define FILE_WORKERS 4        /* Files that are built or read whole at once on one lane. */
+#define OPENINGS_MAX 2        /* Of these, for reading the logs of shards that are opened. */
+#define OPENING_SHARDS_MAX 16 /* Read by one of them in one go, */
+#define OPENING_SHARDS_PER 64 /* one more for so many shards of the lane. */
+#define TURN_SLOW_US 25000    /* A loop's turn or a writer's job that takes longer is told. */
 
 /* --- Cluster ------------------------------------------------------------ */
 #define NODES_MAX 32 /* Ids: of founders, of nodes that came later, and of those that were removed. */
@@ -492,9 +494,9 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define BANK_LIST_MAX 1024              /* Names in one answer of an endpoint, */
 #define BANK_VISITS_MAX 100000          /* and those that are looked at for it. */
 #define BANK_FAILURES_MAX 8             /* Of one endpoint, kept to be shown. */
-#define PROBES_AT_ONCE 128              /* That no file waits for, of a node; further ones begin */
-#define PROBES_LATER_MS 3000            /* so much later, */
-#define PROBE_EVERY_MS 3                /* and one after the other. */
+#define PROBES_AT_ONCE 64               /* That no file waits for, of a node; further ones begin */
+#define PROBES_LATER_MS 10000           /* so much later, */
+#define PROBE_EVERY_MS 15               /* and one after the other. */
 #define PROBE_BEFORE_MS (15ll * 60000)  /* probe_before, when not set. */
 #define PROBE_BEFORE_MIN_MS 60000
 #define PROBE_BEFORE_MAX_MS (24ll * 3600 * 1000)

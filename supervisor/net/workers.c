@@ -35,6 +35,18 @@ struct work *works_pop(struct work_list *l)
     return work;
 }
 
+/* Unlocks. One thread is woken at a time, which wakes the next if work is left: so any work finds a thread as long as
+ * one is idle, and a burst of short works costs the pusher one system call, not one each. */
+static void unlock_and_call(struct workers *w)
+{
+    bool calls = w->waiting.head != NULL && w->idle_count > 0 && !w->is_called;
+    w->is_called = w->is_called || calls;
+    (void)pthread_mutex_unlock(&w->lock);
+    if (calls) {
+        (void)pthread_cond_signal(&w->wake); /* Behind the lock, or the worker wakes only to wait for that. */
+    }
+}
+
 static void *worker_main(void *arg)
 {
     struct workers *w = arg;
@@ -45,12 +57,13 @@ static void *worker_main(void *arg)
             w->idle_count++;
             (void)pthread_cond_wait(&w->wake, &w->lock);
             w->idle_count--;
+            w->is_called = false;
         }
         if (w->waiting.head == NULL) {
             break;
         }
         struct work *work = works_pop(&w->waiting);
-        (void)pthread_mutex_unlock(&w->lock);
+        unlock_and_call(w);
         work->run(work);
         w->finished(w->impl, work);
         (void)pthread_mutex_lock(&w->lock);
@@ -80,8 +93,7 @@ void workers_push(struct workers *w, struct work *work)
     if (w->waiting.n > w->idle_count && w->threads_count < w->threads_max) {
         workers_thread(&w->threads[w->threads_count++], worker_main, w);
     }
-    (void)pthread_mutex_unlock(&w->lock);
-    (void)pthread_cond_signal(&w->wake); /* Behind the lock, or the worker wakes only to wait for that. */
+    unlock_and_call(w);
 }
 
 void workers_close(struct workers *w)

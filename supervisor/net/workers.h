@@ -29,6 +29,7 @@ struct workers {
     pthread_cond_t wake;
     struct work_list waiting;
     unsigned threads_count, threads_max, idle_count;
+    bool is_called; /* One of those that are idle has been woken, and does not run yet. */
     bool closing;
     char name[WORKERS_NAME_SIZE];
     void (*finished)(void *impl, struct work *work);

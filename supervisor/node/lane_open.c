@@ -178,14 +178,18 @@ static void slot_begin(struct lane_slot *s, struct group_stored *stored)
 
 struct opening {
     struct work work;
-    struct lane_slot *slot;
-    struct group_stored *stored;
+    struct lane *lane;
+    struct lane_slot *slots[OPENING_SHARDS_MAX];
+    struct group_stored *stored[OPENING_SHARDS_MAX];
+    size_t count;
 };
 
 static void opening_run(struct work *w)
 {
     struct opening *o = CONTAINER_OF(w, struct opening, work);
-    o->stored = group_stored_read(o->slot->lane->kv, o->slot->group);
+    for (size_t i = 0; i < o->count; i++) {
+        o->stored[i] = group_stored_read(o->lane->kv, o->slots[i]->group);
+    }
 }
 
 static void open_next(struct lane *l);
@@ -193,34 +197,43 @@ static void open_next(struct lane *l);
 static void opening_done(struct work *w)
 {
     struct opening *o = CONTAINER_OF(w, struct opening, work);
-    struct lane_slot *s = o->slot;
-    struct lane *l = s->lane;
+    struct lane *l = o->lane;
 
-    s->opening = false;
-    if (l->leaving) {
-        group_stored_free(o->stored);
-    } else {
-        slot_begin(s, o->stored);
+    for (size_t i = 0; i < o->count; i++) {
+        o->slots[i]->opening = false;
+        if (l->leaving) {
+            group_stored_free(o->stored[i]);
+        } else {
+            slot_begin(o->slots[i], o->stored[i]);
+        }
     }
     mem_free(o);
     l->openings_count--;
     open_next(l);
 }
 
+static struct lane_slot *next_to_open(struct lane *l)
+{
+    struct lane_slot *s = l->to_open;
+    l->to_open = s->next_to_open;
+    s->next_to_open = NULL;
+    return s;
+}
+
+/* A few shards may each have a long log. Of thousands most have a short one, which is read in less time than the way to a
+ * worker and back takes. */
 static void open_next(struct lane *l)
 {
-    while (l->to_open != NULL && (l->leaving || l->openings_count < OPENINGS_MAX)) {
-        struct lane_slot *s = l->to_open;
-        l->to_open = s->next_to_open;
-        s->next_to_open = NULL;
-        if (l->leaving) {
-            s->opening = false;
-            continue;
-        }
+    while (l->to_open != NULL && l->leaving) {
+        next_to_open(l)->opening = false;
+    }
+    while (l->to_open != NULL && l->openings_count < OPENINGS_MAX) {
         struct opening *o = mem_zalloc(1, sizeof *o);
-        o->slot = s;
-        o->work.run = opening_run;
-        o->work.done = opening_done;
+        *o = (struct opening){.work = {.run = opening_run, .done = opening_done}, .lane = l};
+        while (l->to_open != NULL && o->count < OPENING_SHARDS_MAX &&
+               o->count <= l->slots_count / OPENING_SHARDS_PER) {
+            o->slots[o->count++] = next_to_open(l);
+        }
         l->openings_count++;
         loop_elsewhere(l->loop, WORKER_READ, &o->work);
     }

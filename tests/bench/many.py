@@ -5,6 +5,7 @@ how long `status` and `shards list` take; what idle nodes cost, without a shard 
 SIGKILL of a node until the others lead what it led; and from the start of all three until every shard has a leader, and
 until each has taken a payment."""
 
+import json
 import os
 import signal
 import statistics
@@ -17,7 +18,7 @@ from harness import Cluster, Failure, check, routing_number, same, settings, tra
 
 SHARDS = number("--shards", 10000)
 IDLE_S = number("--idle-s", 10)
-QUIET_S = number("--quiet-s", 20)  # Until what was begun has been looked at once.
+QUIET_S = number("--quiet-s", 25 + SHARDS // 150)  # Until each new leader has tried its bank.
 LOOKS = 5
 LIMIT_S = 600
 
@@ -28,7 +29,7 @@ def leads(cluster, node):
 
 def wait_led(cluster, nodes):
     """By what each node counts for itself: `status` looks into every shard, which would be most of what is measured."""
-    until("all are led", lambda: sum(leads(cluster, n) for n in nodes) == SHARDS, LIMIT_S, 0.05)
+    until("all are led", lambda: sum(leads(cluster, n) for n in nodes) == SHARDS, LIMIT_S, 0.1)
 
 
 def idle(cluster, quiet_s):
@@ -76,6 +77,13 @@ def kill_one(cluster):
     return took, led
 
 
+def pay_each(cluster, numbers):
+    text = "".join(json.dumps(transfer(aba)) + "\n" for aba in numbers)
+    done = cluster.cli("transfers", "submit", "-", "--timeout", f"{LIMIT_S}s", "-o", "json", given=text, limit=LIMIT_S)
+    check(done.returncode == 0, f"submit: {done.returncode} {done.stderr[-500:]}")
+    same([r["outcome"] for r in json.loads(done.stdout)["results"]], ["accepted"] * len(numbers), "outcomes")
+
+
 def restart_all(cluster, numbers):
     """Seconds until every shard has a leader; and until each has taken a payment."""
     for node in cluster.nodes:
@@ -86,8 +94,7 @@ def restart_all(cluster, numbers):
     cluster.start()
     wait_led(cluster, cluster.nodes)
     led = time.monotonic() - begun
-    results = cluster.submit([transfer(aba) for aba in numbers], limit=LIMIT_S)
-    same({r["outcome"] for r in results}, {"accepted"}, "outcomes")
+    pay_each(cluster, numbers)
     return led, time.monotonic() - begun
 
 
