@@ -437,7 +437,7 @@ struct rdfi_settings {
     struct span file; /* That directory, on every node; with HINT and REFUSE, and only then. */
 };
 
-/* What has stood for its retention goes when an archive outside has it, or (also when unset) without that. */
+/* What has stood for its retention goes when an archive outside has it (also when unset), or without that. */
 enum export_need { EXPORT_UNSET, EXPORT_FIRST, EXPORT_NONE };
 /* Up to which numbers an archive has what a shard's rows have; 0: none of them. */
 struct exported {

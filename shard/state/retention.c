@@ -15,7 +15,7 @@
  * These stay for ever, because they keep money from going twice: the row of each id (I-5; it
  * then says itself what became of the payment), the names of files, windows and modifiers.
  *
- * And, if the settings want that, nothing goes that no archive outside has. Who made an archive says up
+ * And, unless the settings say otherwise, nothing goes that no archive outside has. Who made an archive says up
  * to which numbers (an EXPIRE without a count). What it has had ended; what follows all the same, as a late return, is an event
  * of a higher number, which the next archive has. */
 #include <string.h>
@@ -64,7 +64,7 @@ static enum sg_err has_rested(struct rows *r, const struct file_row *f, int64_t 
 static struct exported may_go(const struct counters_row *c, const struct settings *s)
 {
     const struct exported all = {UINT64_MAX, UINT64_MAX, UINT64_MAX, UINT64_MAX};
-    return s->exported == EXPORT_FIRST && !FAULT_BUG("unexported-removed") ? c->exported : all;
+    return s->exported != EXPORT_NONE && !FAULT_BUG("unexported-removed") ? c->exported : all;
 }
 
 /* This file, and the number of the last one that goes with it: a file and the one that tells its totals look each other

@@ -422,7 +422,7 @@ static void say_all(const struct cluster_settings *now, struct cluster_settings 
         then->retention_days = RETENTION_DAYS;
     }
     if (then->exported == EXPORT_UNSET && now->exported != EXPORT_UNSET) {
-        then->exported = EXPORT_NONE;
+        then->exported = EXPORT_FIRST;
     }
     if (then->rdfi.unknown == RDFI_UNSET && now->rdfi.unknown != RDFI_UNSET) {
         then->rdfi = (struct rdfi_settings){.unknown = RDFI_OFF};

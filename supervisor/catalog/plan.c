@@ -385,17 +385,16 @@ static enum sg_err merge_shards(struct planner *p)
 /* What goes is gone on every node, so nobody should find out afterwards. */
 static void warn_of_retention(struct planner *p)
 {
-    struct catalog_plan *out = p->out;
-    uint32_t before = p->m->cluster.retention_days;
+    uint32_t before = p->m->cluster.retention_days != 0 ? p->m->cluster.retention_days : RETENTION_DAYS;
     uint32_t after = p->wanted->retention_days;
-    before = before != 0 ? before : RETENTION_DAYS;
+    bool waits = (p->wanted->exported != EXPORT_UNSET ? p->wanted : &p->m->cluster)->exported != EXPORT_NONE;
     if (after != 0 && after < before) {
-        out->warnings[out->warnings_count++] = span_str(arena_printf(
+        p->out->warnings[p->out->warnings_count++] = span_str(arena_printf(
             p->a,
             "retention becomes %ud and was %ud: files that went to the banks longer ago, their payments and "
             "events are removed from every node within the hour%s, and nothing brings them back; a node's "
             "audit_dir keeps its copies",
-            after, before, p->m->cluster.exported == EXPORT_FIRST ? ", as soon as they are exported" : ""));
+            after, before, waits ? ", as soon as they are exported" : ""));
     }
 }
 

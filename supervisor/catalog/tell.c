@@ -89,7 +89,7 @@ static enum catalog_risk of_defaults(const struct defaults_settings *was, const 
 {
     uint32_t before = was->retention_days != 0 ? was->retention_days : RETENTION_DAYS;
     uint32_t after = is->retention_days != 0 ? is->retention_days : RETENTION_DAYS;
-    bool drops = is->exported != EXPORT_FIRST && was->exported == EXPORT_FIRST;
+    bool drops = is->exported == EXPORT_NONE && was->exported != EXPORT_NONE;
     return after < before || drops                                      ? CATALOG_RISK_STOPS
            : was->four_eyes != is->four_eyes || was->audit != is->audit ? CATALOG_RISK_ACCESS
            : was->rdfi.unknown != is->rdfi.unknown                      ? CATALOG_RISK_MONEY

@@ -30,7 +30,7 @@ json_t *view_retention(struct view *v, struct span before)
     if (err == SG_OK) {
         o = json_pack("{s:i,s:I,s:s,s:o,s:o}", "v", 1, "retention_days",
                       (json_int_t)settings_retention_days(&s), "export",
-                      s.exported == EXPORT_FIRST ? "first" : "none", "from", numbers(&from), "to",
+                      s.exported == EXPORT_NONE ? "none" : "first", "from", numbers(&from), "to",
                       numbers(&to));
     } else {
         (void)view_fail(v, err, "what has stood for its retention cannot be read");

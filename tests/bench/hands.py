@@ -203,7 +203,7 @@ def prune():
         for aba in (A, B):
             Bank(c, aba)
         c.start()
-        c.apply("retention: 3000d\n" +
+        c.apply("retention: 3000d\nretention_export: none\n" +
                 settings(A, B, more={"limits": "{max_lines: 100000}"}).replace("drop_dir", "verify_window: 1s, drop_dir"))
         load(c, [A], "--clients", 4, "--transfers", 200, "--count", PRUNE, "--prefix", "old")
         c.run("windows", "close", A, limit=LONG_S)

@@ -192,7 +192,7 @@ static void config_text(struct sim *s, unsigned shards, unsigned generation, str
     }
     if (s->plan.day_ms != 0 && levels_are_raised(s)) {
         bytes_printf(out, "retention: %ud\n%s", RETENTION_MIN_DAYS,
-                     retention_is_exported(s) ? "retention_export: first\n" : "");
+                     retention_is_exported(s) ? "" : "retention_export: none\n");
     }
 }
 

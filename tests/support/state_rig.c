@@ -40,6 +40,7 @@ void state_rig_release(struct state_rig *rig)
 struct settings *state_rig_sample_settings(uint64_t version)
 {
     struct settings *s = ach_sample_settings();
+    s->exported = EXPORT_NONE; /* Tests of what goes make no archive first. */
     s->version = version;
     s->endpoint = (struct endpoint_settings){
         .name = span_str("bank-a"),

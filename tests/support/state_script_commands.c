@@ -50,7 +50,7 @@ static void do_settings(struct script *s)
     settings->shard.originators_count = script_number(s, "originators", SAMPLE_ORIGINATORS);
     settings->shard.max_lines = (uint32_t)script_number(s, "max_lines", FILE_LINES_DEFAULT);
     settings->retention_days = (uint32_t)script_number(s, "retention", 0);
-    settings->exported = script_arg(s, "export") != NULL ? EXPORT_FIRST : EXPORT_UNSET;
+    settings->exported = script_arg(s, "export") != NULL ? EXPORT_NONE : EXPORT_UNSET; /* export=none */
     settings->shard.balanced = script_arg(s, "balanced") != NULL;
     settings->shard.retired = script_arg(s, "retired") != NULL;
     struct span held = script_text(script_arg(s, "hold"));

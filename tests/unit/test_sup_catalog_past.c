@@ -120,10 +120,11 @@ static void going_back_is_a_change_like_others(void **state)
     uint64_t first =
         applied(r, "", ENDPOINT("in") ORIGINATOR SHARD("") "users:\n  alice: {roles: [admin]}\n");
     (void)applied(r, "", ENDPOINT("other") SHARD(", text: keep, replicas: [n1, n2, n3], preferred: n2"));
-    (void)applied(r, "",
-                  "endpoints:\n  late: {kind: directory, drop_dir: l, staging_dir: ls}\n"
-                  "retention: 900d\nusers:\n  alice: {roles: [admin], disabled: false}\n"
-                  "  bob: {roles: [admin]}\n");
+    (void)applied(
+        r, "",
+        "endpoints:\n  late: {kind: directory, drop_dir: l, staging_dir: ls}\n"
+        "retention: 900d\nretention_export: none\nusers:\n  alice: {roles: [admin], disabled: false}\n"
+        "  bob: {roles: [admin]}\n");
     assert_int_equal(catalog_plan_rollback(r->model, first, &r->arena, &plan, why, sizeof why), SG_OK);
     assert_lines(&plan, (const char *const[]){"~ endpoint bank", "~ shard 231380104", "~ defaults", NULL});
     assert_int_equal(plan.warnings_count, 2);
@@ -132,6 +133,7 @@ static void going_back_is_a_change_like_others(void **state)
     assert_prints(&r->model->cluster, "drop_dir: \"in\"", true);
     assert_prints(&r->model->cluster, "text: upper", true);
     assert_int_equal(r->model->cluster.retention_days, RETENTION_DAYS);
+    assert_int_equal(r->model->cluster.exported, EXPORT_FIRST);
     assert_int_equal(r->model->cluster.users_count, 2); /* Bob is not shut out by going back. */
     assert_int_equal(r->model->cluster.shards[0].replicas_count, 3);
     /* There and back again: nothing is left to do. */
@@ -306,6 +308,8 @@ static void dangers_are_told(void **state)
         {"it takes no payments any more", SHARD(", retired: true"), CATALOG_RISK_STOPS},
         {"payments above it stay behind", SHARD(", limits: {max_file_cents: 5}"), CATALOG_RISK_STOPS},
         {"what is older goes", "retention: 900d\n", CATALOG_RISK_STOPS},
+        {"it goes without an archive", "retention_export: none\n", CATALOG_RISK_STOPS},
+        {"it waits for one, as it did", "retention_export: first\n", CATALOG_RISK_TIMES},
         {"its files look other", SHARD(", text: keep"), CATALOG_RISK_TIMES},
         {"they wait for a person", SHARD(", hold: [acme]"), CATALOG_RISK_MONEY},
         {"files go elsewhere", ENDPOINT("other"), CATALOG_RISK_MONEY},

@@ -61,7 +61,7 @@ static void reaches_every_shard_and_warns(void **state)
         const char *warning;
     } rows[] = {{"3000d", 3000, NULL},
                 {"2556d", 2556, "retention becomes 2556d and was 3000d"},
-                {"100d", 100, "removed from every node within the hour"},
+                {"100d", 100, "within the hour, as soon as they are exported"},
                 {"101d", 101, NULL}};
     struct catalog_rig *r = catalog_rig_new(3);
     struct catalog_plan plan;
