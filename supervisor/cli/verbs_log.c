@@ -102,9 +102,9 @@ static void show(struct cli *c, const struct wanted *w, json_t *document)
 
 /* --- The newest -------------------------------------------------------------------------- */
 
-/* The wanted ones of a page, in front of those that were found before. Returns
+/* The wanted ones of a page, up to the cursor end, in front of those that were found before. Returns
  * whether the page reaches back far enough. */
-static bool prepend(const struct wanted *w, const json_t *page, json_t *found)
+static bool prepend(const struct wanted *w, const json_t *page, uint64_t end, json_t *found)
 {
     const json_t *rows = json_object_get(page, "events");
 
@@ -113,36 +113,64 @@ static bool prepend(const struct wanted *w, const json_t *page, json_t *found)
         if (is_early(w, row) || json_array_size(found) == w->tail) {
             return true;
         }
-        if (is_wanted(w, row)) {
+        if (number_of(row, "cursor") <= end && is_wanted(w, row)) {
             CHECK(json_array_insert(found, 0, row) == 0);
         }
     }
     return json_array_size(found) == w->tail;
 }
 
-/* Cursors have no gaps, so the newest are found by counting back, a page at a time. last: the newest cursor; left: how many
- * events lie before those that were looked at. */
+/* Of the first event of an answer; UINT64_MAX: it has none. */
+static uint64_t first_cursor(const json_t *document)
+{
+    const json_t *row = json_array_get(json_object_get(document, "events"), 0);
+    return row == NULL ? UINT64_MAX : number_of(row, "cursor");
+}
+
+/* *end becomes the cursor of the newest event up to it, by halving. There is one at low. */
+static enum cli_exit cross_gap(struct cli *c, struct aba shard, uint64_t low, uint64_t *end)
+{
+    enum cli_exit status = CLI_DONE;
+    while (status == CLI_DONE && low < *end) {
+        json_t *document = NULL;
+        uint64_t middle = low + (*end - low) / 2;
+        status = fetch(c, shard, middle, 1, &document);
+        if (first_cursor(document) <= *end && first_cursor(document) > middle) {
+            low = first_cursor(document);
+        } else {
+            *end = middle;
+        }
+        json_decref(document);
+    }
+    return status;
+}
+
+/* The newest are found by counting back, a page at a time. Cursors have no gaps but where the shard was restored, and the oldest
+ * go after their retention. last: the newest cursor; left: not 0 if events lie before those that were looked at. */
 static enum cli_exit find_newest(struct cli *c, const struct wanted *w, json_t *found, uint64_t *last,
                                  uint64_t *left)
 {
     json_t *document = NULL;
     enum cli_exit status = fetch(c, w->shard, 0, 1, &document);
     uint64_t end = number_of(document, "last");
+    uint64_t oldest = first_cursor(document);
     bool enough = w->tail == 0;
     uint64_t page = w->tail < PAGE_ROWS && w->kind == NULL && w->since[0] == '\0' ? w->tail : PAGE_ROWS;
 
     json_decref(document);
     *last = end;
-    while (status == CLI_DONE && end > 0 && !enough) {
+    while (status == CLI_DONE && end >= oldest && !enough) {
         uint64_t from = end > page ? end - page : 0;
         status = fetch_all(c, w->shard, from, end, &document);
         if (status == CLI_DONE) {
-            enough = prepend(w, document, found);
+            bool is_gap = first_cursor(document) > end;
+            enough = prepend(w, document, end, found);
             end = from;
+            status = is_gap ? cross_gap(c, w->shard, oldest, &end) : status;
         }
         json_decref(document);
     }
-    *left = end;
+    *left = end >= oldest ? end : 0;
     return status;
 }
 

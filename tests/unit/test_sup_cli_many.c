@@ -119,6 +119,42 @@ static void events_are_the_newest(void **state)
         CLI_USAGE);
 }
 
+/* The oldest have gone after their retention, and the shard was restored twice. */
+static void answer_events_with_gaps(struct reply *reply, const struct request *request, struct arena *a)
+{
+    static const unsigned cursors[] = {5000, 5001, 1000005002, 2000005003, 2000005004};
+    char digits[24];
+    uint64_t from = 0, limit = 0;
+    struct bytes out = BYTES_NONE;
+    assert_true(args_number(span_cstr(request_arg(request, "from"), digits, sizeof digits), &from));
+    assert_true(args_number(span_cstr(request_arg(request, "limit"), digits, sizeof digits), &limit));
+    bytes_printf(&out, "{\"v\":1,\"last\":2000005004,\"events\":[");
+    for (size_t i = 0, count = 0; i < ROWS(cursors) && count < limit; i++) {
+        if (cursors[i] > from) {
+            bytes_printf(&out, "%s{\"cursor\":%u,\"kind\":\"file.hold\"}", count++ == 0 ? "" : ",",
+                         cursors[i]);
+            from = cursors[i];
+        }
+    }
+    bytes_printf(&out, "],\"next\":%u}", (unsigned)from);
+    reply->json = arena_dup(a, span_bytes(&out));
+    bytes_release(&out);
+}
+
+static void each_event_is_told_once_across_gaps(void **state)
+{
+    struct cli_run *f = *state;
+    f->make[REQUEST_EVENTS] = answer_events_with_gaps;
+    assert_int_equal(cli_run(f, (const char *const[]){"events", "231380104", "-o", "jsonl", NULL}), CLI_DONE);
+    assert_int_equal(lines_of(f->output), 5);
+    assert_ptr_equal(strstr(f->output, "\"cursor\":5000,"), f->output + 1);
+    assert_int_equal(
+        cli_run(f, (const char *const[]){"events", "231380104", "-o", "jsonl", "--tail", "3", NULL}),
+        CLI_DONE);
+    assert_int_equal(lines_of(f->output), 3);
+    assert_ptr_equal(strstr(f->output, "\"cursor\":1000005002,"), f->output + 1);
+}
+
 /* --- windows next --------------------------------------------------------------------------- */
 
 /* 231380104 closes first, 121042882 has no windows. */
@@ -532,6 +568,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(events_are_the_newest, cli_run_make, cli_run_drop),
+        cmocka_unit_test_setup_teardown(each_event_is_told_once_across_gaps, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(windows_stand_in_order_of_time, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(a_drain_is_done_when_the_node_says_so, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(a_node_is_down_when_nobody_hears_it, cli_run_make, cli_run_drop),
