@@ -36,6 +36,9 @@ MUST_USE enum sg_err call_view_begin(struct call_view *v);
 void call_view_end(struct call_view *v);
 /* All nodes, as this one sees them (verbs_nodes.c). */
 json_t *members_json(const struct node *n);
+/* Shards whose majority is away while the cluster has one, whether this node holds them or not: how many, and a row of status
+ * (verbs_nodes.c). */
+size_t shards_stranded(const struct node *n, struct symptoms *list);
 /* Until when, by whom and why: "is drained until 2026-12-24T18:00:00.000Z, by user/alice: new kernel" (verbs_steer.c). */
 void steering_text(const struct steering_settings *s, const char *what, char *text, size_t text_size);
 /* Rows of status: what people steer, and that this node is slow. */

@@ -272,7 +272,7 @@ static void attention_standby(const struct node *n, uint64_t id, struct symptoms
 }
 
 /* Nodes that are here, and trouble with them. Returns how many are not. */
-static size_t attention_nodes(const struct node *n, struct symptoms *list)
+static size_t attention_nodes(const struct node *n, size_t stranded, struct symptoms *list)
 {
     size_t down = members_down(n);
 
@@ -296,7 +296,7 @@ static size_t attention_nodes(const struct node *n, struct symptoms *list)
             if (is_standby) {
                 continue;
             }
-            attention_missing(n, i, down <= node_members_count(n) / 2, list);
+            attention_missing(n, i, down <= node_members_count(n) / 2 && stranded == 0, list);
         } else if (m->founder != n->self && !m->has_status) {
             (void)snprintf(text, sizeof text, "is starting: 'shardgate ping %s' says when it is up",
                            m->founder->client);
@@ -416,6 +416,20 @@ static void attention_shared(const struct node *n, bool quorum, struct symptoms 
     }
 }
 
+/* By the process around the node. */
+static void attention_told(const struct node *n, struct symptoms *list)
+{
+    if (n->backup_why[0] != '\0') {
+        attention(list, "backup", n->self->name, n->backup_why);
+    }
+    if (n->intake_why[0] != '\0') {
+        attention(list, "intake", n->self->name, n->intake_why);
+    }
+    if (n->participants_why[0] != '\0') {
+        attention(list, "rdfi_directory", n->self->name, n->participants_why);
+    }
+}
+
 static void status_done(struct call *c, const struct summary *s)
 {
     struct node *n = c->node;
@@ -428,7 +442,8 @@ static void status_done(struct call *c, const struct summary *s)
     const char *health;
     size_t known = n->model->cluster.shards_count; /* Also those without a replica here. */
     symptoms_init(list);
-    size_t down = attention_nodes(n, list);
+    size_t stranded = shards_stranded(n, list);
+    size_t down = attention_nodes(n, stranded, list);
     bool quorum = down <= node_members_count(n) / 2;
 
     if (!quorum && n->state == NODE_RUNNING) {
@@ -453,20 +468,13 @@ static void status_done(struct call *c, const struct summary *s)
         held.debit.n += leads ? s->shards[i].held.debit.n : 0;
         held.credit.n += leads ? s->shards[i].held.credit.n : 0;
     }
+    without_leader = stranded > without_leader ? stranded : without_leader;
     if (quorum) {
         attention_leaderless(s, leaderless, list);
     }
     attention_unconfigured(n, list);
     attention_shared(n, quorum, list);
-    if (n->backup_why[0] != '\0') {
-        attention(list, "backup", n->self->name, n->backup_why);
-    }
-    if (n->intake_why[0] != '\0') {
-        attention(list, "intake", n->self->name, n->intake_why);
-    }
-    if (n->participants_why[0] != '\0') {
-        attention(list, "rdfi_directory", n->self->name, n->participants_why);
-    }
+    attention_told(n, list);
     health = !quorum || n->state != NODE_RUNNING ? "unavailable"
              : json_array_size(list->list) > 0   ? "degraded"
                                                  : "healthy";

@@ -184,3 +184,30 @@ void verb_nodes_show(struct call *c, struct lane_slot *slot)
     machine_json(n, o);
     call_document(c, o);
 }
+
+size_t shards_stranded(const struct node *n, struct symptoms *list)
+{
+    size_t down = members_down(n);
+    size_t count = 0;
+    bool is_told = down > 0 && down <= node_members_count(n) / 2 && n->state == NODE_RUNNING;
+    for (size_t i = 0; is_told && i < n->model->cluster.shards_count; i++) {
+        const struct catalog_shard *s = &n->model->shards[i];
+        char aba[ABA_TEXT_SIZE];
+        char text[320];
+        size_t here = 0;
+        for (size_t k = 0; k < s->replicas_count; k++) {
+            here += node_founder(n, s->replicas[k]) != NULL && member_is_alive(n, s->replicas[k]);
+        }
+        if (s->replicas_count == 0 || 2 * here > s->replicas_count) {
+            continue;
+        }
+        count++;
+        (void)aba_text(s->settings.routing_number, aba);
+        (void)snprintf(text, sizeof text,
+                       "has no majority of its nodes: it accepts no payment and sends no file until they run "
+                       "again; if they are lost for good, 'shardgate backup restore FILE --shard %s'",
+                       aba);
+        symptoms_add(list, &(struct symptom){.kind = "quorum", .subject = aba, .text = text});
+    }
+    return count;
+}

@@ -37,6 +37,32 @@ static void status_without_a_quorum_is_short(void **state)
     node_world_free(w);
 }
 
+/* Two of five: the cluster has a majority, and one shard has none. Who is asked need not hold it. */
+static void status_tells_of_a_shard_without_a_majority(void **state)
+{
+    (void)state;
+    struct node_world *w = node_check_formed(5, 1);
+    size_t other = 0;
+    node_check_ok(node_world_apply(w, 0, "231380104"));
+    assert_int_not_equal(node_world_leader(w, ABA_A, 3000), 5);
+    while (node_world_slot(w, other, ABA_A) != NULL) {
+        other++;
+    }
+    for (size_t i = 0, killed = 0; killed < 2; i++) {
+        if (node_world_slot(w, i, ABA_A) == NULL) {
+            continue;
+        }
+        node_world_kill(w, i);
+        node_world_advance(w, 5000);
+        bool is_lost = ++killed == 2;
+        const struct reply *r = node_world_verb(w, other, REQUEST_STATUS, 0, NULL);
+        assert_int_equal(node_check_has(r->json, "\"without_leader\":1"), is_lost);
+        assert_int_equal(node_check_has(r->json, "has no majority of its nodes"), is_lost);
+        assert_int_equal(node_check_has(r->json, "go on with the other nodes"), !is_lost);
+    }
+    node_world_free(w);
+}
+
 /* What a node says of itself comes with the connection, not a heartbeat later. */
 static void a_node_that_is_back_is_known_at_once(void **state)
 {
@@ -340,6 +366,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(status_without_a_quorum_is_short),
+        cmocka_unit_test(status_tells_of_a_shard_without_a_majority),
         cmocka_unit_test(a_node_that_is_back_is_known_at_once),
         cmocka_unit_test(three_leave_together_at_once),
         cmocka_unit_test(a_shard_that_cannot_be_opened_is_counted),
