@@ -1,9 +1,15 @@
 """Replicas move between nodes, a node comes back without its disk, one joins and one leaves, while payments go on."""
 
+import concurrent.futures
+import random
 import shutil
+import time
 
 from bank import Bank, Ledger, Payments
-from harness import A, B, Cluster, check, main, same, settings
+from harness import A, B, Cluster, check, main, same, settings, transfer, until
+from test_kills import SEED, Client
+
+DEEDS = 16
 
 
 def replicas(c, aba):
@@ -70,6 +76,82 @@ def test_replicas_and_nodes_move_under_load():
         # It counts again: with another one gone there is a majority only with it.
         n4.kill()
         ledger.settle(c, A, bank)
+
+
+class Steady(Client):
+    """A thousand payments a second, while the cluster takes them."""
+
+    def batch(self):
+        self.over.wait(0.08)  # The rate itself.
+        return [transfer(self.random.choice((A, B))) for _ in range(100)]
+
+
+def open_operations(c):
+    return [o for o in c.ask("op", "list", "--timeout", "30s")["operations"] if o["state"] in ("running", "cancelling")]
+
+
+def deed(c, rng):
+    """What an operator might type; with a node dying meanwhile it may be refused, or its outcome unknown."""
+    aba = rng.choice((A, B))
+    node, other = rng.sample(c.nodes, 2)
+    held = [r["node"] for r in c.ask("replica", "list", aba, "--timeout", "30s")["replicas"]]
+    free = [n.name for n in c.nodes if n.name not in held] or [other.name]
+    move = ("replica", "move", aba, "--from", rng.choice(held), "--to", rng.choice(free))
+    return rng.choice([[move], [move], [("shards", "promote", aba), ("shards", "demote", aba)],
+                       [("drain", node.name, "--reason", "a test"), ("undrain", node.name)]])
+
+
+def test_hands_while_nodes_die():
+    """Moves, drains, lanes and a replacement: nothing is lost, nothing goes twice, every operation ends."""
+    print(f"        seed {SEED}", flush=True)
+    rng = random.Random(SEED)
+    with Cluster(count=5, settings={"own_lanes": 1}) as c:
+        banks = {aba: Bank(c, aba) for aba in (A, B)}
+        ledger = Ledger()
+        c.start()
+        c.apply(settings(A, B))
+        client = Steady(c, ledger, SEED)
+        client.start()
+        begun = time.monotonic()
+        try:
+            for number in range(DEEDS):
+                victim = rng.choice(c.nodes)
+                commands = deed(c, rng)
+                if number == DEEDS // 2:
+                    until("operations have ended", lambda: not open_operations(c), limit=60)
+                    c.wait_untroubled(limit=60)
+                    lost = rng.choice(c.others(victim))
+                    lost.kill()
+                    shutil.rmtree(lost.dir)
+                    mark = lost.log_mark()
+                    lost.start().wait_log("node.refused", mark)
+                    c.run("nodes", "replace", lost.name, "--no-wait", to=c.others(lost))
+                    commands = [("op", "wait", open_operations(c)[0]["operation"], "--timeout", "50s")]
+                with concurrent.futures.ThreadPoolExecutor(1) as operator:
+                    typed = [operator.submit(c.cli, *words, to=c.nodes) for words in commands]
+                    time.sleep(rng.uniform(0, 0.5))  # The moment of the death.
+                    victim.kill()
+                    victim.start()
+                for done in (t.result() for t in typed):
+                    check(done.returncode in (0, 1, 3, 4, 5), f"{done.args}: status {done.returncode}: {done.stderr}")
+                if number % 4 == 0:
+                    c.cli("windows", "close", rng.choice((A, B)))
+                for node in c.nodes:
+                    until(f"{node.name} is undrained", lambda n=node: c.cli("undrain", n.name).returncode == 0)
+                c.wait_up()
+        finally:
+            client.over.set()
+            client.join()
+        if client.error is not None:
+            raise client.error
+        print(f"        {len(ledger.accepted) / (time.monotonic() - begun):.0f} payments a second")
+        until("operations have ended", lambda: not open_operations(c), limit=60)
+        for aba, bank in banks.items():
+            same(len(replicas(c, aba)), 3, f"replicas of {aba}")
+            c.run("windows", "close", aba)
+            until("nothing is pending", lambda a=aba: c.ask("shards", "show", a)["pending"]["entries"] == 0)
+            until("all is uploaded", lambda a=aba: {f["state"] for f in c.files(a)} == {"uploaded"}, limit=120)
+            ledger.settle(c, aba, bank)
 
 
 if __name__ == "__main__":
