@@ -72,7 +72,7 @@ static const struct column operations[] = {
     {"FROM", "from", CELL_TEXT},
     {"TO", "to", CELL_TEXT},
     {"STATE", "state", CELL_TEXT},
-    {"SINCE", "since", CELL_TIME},
+    {"SINCE", "since", CELL_TIME, true},
     {"ENDED", "ended", CELL_TIME, true},
     {"GROUPS", "groups", CELL_NUMBER, true},
     {"DONE", "groups_done", CELL_NUMBER, true},
@@ -262,9 +262,9 @@ static const struct column records[] = {
     {"BYTES", "bytes", CELL_NUMBER},
 };
 static const struct column hashes[] = {
-    {"SHARD", "routing_number", CELL_TEXT}, {"REPLICA", "node", CELL_TEXT},
+    {"SHARD", "routing_number", CELL_TEXT}, {"NODE", "node", CELL_TEXT},
     {"RESULT", "result", CELL_TEXT},        {"APPLIED", "applied_index", CELL_NUMBER},
-    {"DIGEST", "digest", CELL_TEXT},        {"WHY", "why", CELL_TEXT},
+    {"DIGEST", "digest", CELL_TEXT},        {"WHY", "why", CELL_TEXT, .is_rare = true},
 };
 static const struct column endpoints[] = {
     {"ENDPOINT", "name", CELL_TEXT},

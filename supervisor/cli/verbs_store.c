@@ -41,6 +41,9 @@ enum cli_exit run_fsck(struct cli *c)
     size_t count = 1;
     bool is_well = true;
     enum cli_exit status = CLI_DONE;
+    if (c->args.words_count > 0 && c->args.option[OPTION_ALL] != NULL) {
+        return cli_fail(c, CLI_USAGE, "either a routing number or --all");
+    }
     if (c->args.words_count > 0 && !cli_aba(c, c->args.words[0], &one)) {
         return CLI_USAGE;
     }

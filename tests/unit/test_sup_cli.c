@@ -167,7 +167,7 @@ static void a_bad_command_line_asks_nobody(void **state)
     static const char *const lines[][CLI_RUN_WORDS] = {
         {NULL},
         {"frobnicate", NULL},
-        {"fsck", "--all", NULL},
+        {"fsck", "231380104", "--all", NULL},
         {"shards", "show", NULL},
         {"status", "--connect", "nix", NULL},  /* No address. */
         {"shards", "show", "231380105", NULL}, /* Check digit. */

@@ -54,7 +54,7 @@ static void shells_get_whole_words(void **state)
     /* In the table "nodes log" stands apart from the others. */
     assert_non_null(strstr(
         f->output, "        nodes) words='list show add remove set-address replace safe-to-stop log' ;;"));
-    assert_non_null(strstr(f->output, "        replica) words='list add remove move distrust' ;;"));
+    assert_non_null(strstr(f->output, "        replica) words='list add remove move distrust rebuild' ;;"));
 }
 
 /* "a 'b c'" as a shell cuts it, with the tool's name in front. Returns how many words there are; text is written to. */
