@@ -6,6 +6,7 @@ transfer   leadership moves while clients pay: what they wait for it
 move       a replica with --rows payments moves to another node: payments to a neighbour meanwhile
 replace    a node that held --shards routing numbers lost its disk: until all have their replicas again
 restore    all machines are lost, and a backup with --shards routing numbers comes back: until all are led
+shard      one routing number with --rows payments has lost its majority, and is restored: payments to a neighbour meanwhile
 drain      a node that leads --leaders routing numbers gives all away
 status     one node is dead: how long 'status' takes
 prune      --prune payments go after their retention: payments to a neighbour meanwhile
@@ -30,7 +31,7 @@ LEADERS = number("--leaders", 1000)
 ROWS = number("--rows", 1_000_000)
 PRUNE = number("--prune", 1_000_000)
 ROUNDS = number("--rounds", 20)
-ONLY = value("--only", "transfer,move,replace,restore,drain,status,prune", str).split(",")
+ONLY = value("--only", "transfer,move,replace,restore,shard,drain,status,prune", str).split(",")
 ASKERS = 4
 LONG_S = 1800
 DAY_MS = 50  # Of a retention, in programs that are built for tests.
@@ -169,6 +170,21 @@ def restore():
     table(["routing numbers", "three directories made", "until all are led"], [[SHARDS, f"{made:.1f} s", f"{took:.1f} s"]])
 
 
+def shard():
+    with Cluster(count=5) as c:
+        serve(c, [B], more={"replicas": "[n1, n2, n3]"})
+        Bank(c, A)
+        c.apply(settings(A, more={"replicas": "[n3, n4, n5]"}))
+        load(c, [A], "--clients", 4, "--transfers", 200, "--count", ROWS, "--prefix", "state")
+        for node in c.nodes[3:]:
+            node.kill()
+        c.run("backup", "take", "--data-dir", "n3", "--out", "n3.sgbackup", limit=LONG_S)
+        restore = ("backup", "restore", "n3.sgbackup", "--shard", A, "--reason", "a benchmark", "--force")
+        until("nobody leads it", lambda: c.cli(*restore, "--dry-run", limit=LONG_S).returncode == 0, LONG_S, 0.5)
+        row = beside(c, B, lambda: c.run(*restore, limit=LONG_S))
+    table(["payments that come back, held"] + BESIDE, [[ROWS] + row])
+
+
 def drain():
     numbers = [routing_number(100 + i) for i in range(LEADERS)]
     with Cluster() as c:
@@ -219,7 +235,7 @@ def prune():
 
 
 def test_hands():
-    parts = {f.__name__: f for f in (transfer, move, replace, restore, drain, status, prune)}
+    parts = {f.__name__: f for f in (transfer, move, replace, restore, shard, drain, status, prune)}
     check(set(ONLY) <= set(parts), f"--only: {', '.join(parts)} are there")
     print(f"three nodes on one machine with {os.cpu_count()} cores, load {os.getloadavg()[0]:.1f} as this begins\n", flush=True)
     for name in ONLY:
