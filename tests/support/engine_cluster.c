@@ -91,7 +91,11 @@ static void deliver(struct cluster *c, struct packet *packet)
     if (n->process != NULL) {
         CHECK(frame_decode(span_bytes(&packet->frame), &a, &frame) == SG_OK);
         for (size_t i = 0; i < frame.messages_count; i++) {
-            group_receive(n->process->group, frame.from, &frame.messages[i]);
+            if (frame.messages[i].kind == MESSAGE_BEAT) {
+                dormitory_hear(n->process->dormitory, frame.from, &frame.messages[i].beat);
+            } else {
+                group_receive(n->process->group, frame.from, &frame.messages[i]);
+            }
         }
     }
     arena_release(&a);
@@ -117,13 +121,32 @@ static void deliver_due(struct cluster *c)
 
 /* --- Processes --------------------------------------------------------------------------- */
 
+static struct dormitory *dormitory_of(struct process *p)
+{
+    struct dormitory *d =
+        dormitory_new(&(struct dormitory_options){.loop = test_loop_seam(p->loop),
+                                                  .transport = &p->transport,
+                                                  .heartbeat_ms = HEARTBEAT_MS,
+                                                  .election_timeout_ms = ELECTION_TIMEOUT_MS});
+    dormitory_begin(d);
+    for (size_t i = 0; i < p->c->o.nodes_count; i++) {
+        dormitory_link(d, i + 1, i != p->node);
+        if (cluster_is_up(p->c, i)) {
+            dormitory_link(p->c->nodes[i].process->dormitory, p->node + 1, true);
+        }
+    }
+    return d;
+}
+
 enum sg_err cluster_start(struct cluster *c, size_t node)
 {
     struct node *n = &c->nodes[node];
     char why[WHY_SIZE];
     CHECK(n->process == NULL);
     struct process *p = process_new(c, node, &transport_ops);
+    p->dormitory = c->o.may_sleep ? dormitory_of(p) : NULL;
     struct group_options options = {
+        .dormitory = p->dormitory,
         .id = CLUSTER_GROUP,
         .node = node + 1,
         .node_name = "test",
@@ -175,6 +198,9 @@ void cluster_crash(struct cluster *c, size_t node, bool notice)
     bool likeliest = true;
     for (size_t i = 0; notice && i < c->o.nodes_count; i++) {
         if (cluster_is_up(c, i)) {
+            if (c->o.may_sleep) {
+                dormitory_link(c->nodes[i].process->dormitory, node + 1, false);
+            }
             group_peer_lost(c->nodes[i].process->group, node + 1, likeliest);
             likeliest = false;
         }
@@ -245,9 +271,10 @@ struct cluster *cluster_new(const struct cluster_options *options)
 
 void cluster_set(struct cluster *c, const struct cluster_options *options)
 {
-    size_t nodes_count = c->o.nodes_count;
+    struct cluster_options before = c->o;
     c->o = *options;
-    c->o.nodes_count = nodes_count;
+    c->o.nodes_count = before.nodes_count;
+    c->o.may_sleep = before.may_sleep;
 }
 
 void cluster_free(struct cluster *c)

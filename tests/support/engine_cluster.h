@@ -14,6 +14,7 @@
 #define TESTS_SUPPORT_ENGINE_CLUSTER_H
 
 #include "shard/engine/group.h"
+#include "shard/engine/sleep.h"
 #include "storage/mem_disk.h"
 #include "storage/mem_kv.h"
 #include "tests/support/test_loop.h"
@@ -32,6 +33,7 @@ struct cluster_options {
     unsigned disk_min_ms, disk_max_ms; /* Until a commit is durable. */
     bool is_slow_at_times;             /* Disks stall, messages straggle. */
     bool has_journal;                  /* Before each store. */
+    bool may_sleep;                    /* Each node has a dormitory. */
 };
 
 struct cluster *cluster_new(const struct cluster_options *options);

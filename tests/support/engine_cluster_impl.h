@@ -16,6 +16,7 @@ struct process {
     struct kv kv;
     struct writer *writer;
     struct group *group;
+    struct dormitory *dormitory; /* NULL: its group never sleeps. */
     struct transport transport;
     _Atomic uint32_t snapshot_senders;
     uint64_t disk_due_ms;

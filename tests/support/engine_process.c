@@ -206,6 +206,10 @@ struct process *process_new(struct cluster *c, size_t node, const struct transpo
 
 void process_free(struct process *p)
 {
+    if (p->dormitory != NULL) {
+        dormitory_end(p->dormitory);
+        dormitory_free(p->dormitory);
+    }
     writer_free(p->writer);
     test_loop_free(p->loop);
     kv_close(&p->kv);

@@ -235,6 +235,7 @@ static struct cluster_options options_of(uint64_t seed)
         .disk_max_ms = seed % 7 == 0 ? 60 : 5,
         .is_slow_at_times = seed % 2 == 0,
         .has_journal = seed % 4 < 2,
+        .may_sleep = seed % 13 < 6,
     };
     return o;
 }
@@ -319,7 +320,7 @@ static void finds_planted_bugs(void **state)
         const char *name;
         uint64_t first; /* A seed that is known to find it is near. */
     } bugs[] = {{"ack-before-quorum", 1},     {"message-before-flush", 1}, {"snapshot-without-conf", 1},
-                {"vote-not-stored", 1},       {"journal-unflushed", 1},    {"truncation-forgotten", 225},
+                {"vote-not-stored", 1},       {"journal-unflushed", 1},    {"truncation-forgotten", 424},
                 {"journal-replayed-twice", 1}};
     if (getenv("SHARDGATE_SIM_SEED") != NULL) {
         skip();

@@ -1,0 +1,278 @@
+/* Groups that sleep: they cost nothing, and nothing happens later than it would awake (L-6). */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "proto/base/fault.h"
+#include "tests/support/engine_cluster.h"
+
+#define SEEDS 12
+#define DROWSY_MS (6ull * HEARTBEAT_MS) /* From the last step to sleep, with a beat for its start. */
+
+static const char *bug = ""; /* Planted when the group sleeps. */
+
+static size_t asleep(struct cluster *c, size_t nodes)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < nodes; i++) {
+        count += cluster_is_up(c, i) && group_is_asleep(cluster_group(c, i));
+    }
+    return count;
+}
+
+static struct cluster *sleeping(uint64_t seed, size_t nodes, size_t *leader)
+{
+    struct cluster *c = cluster_new(
+        &(struct cluster_options){.seed = seed, .nodes_count = nodes, .disk_max_ms = 2, .may_sleep = true});
+    *leader = cluster_wait_leader(c, 3ull * ELECTION_TIMEOUT_MS);
+    assert_true(cluster_propose(c, *leader, 16));
+    cluster_advance(c, DROWSY_MS + seed * 17);
+    assert_int_equal(asleep(c, nodes), nodes);
+    fault_set_bugs(bug);
+    return c;
+}
+
+static void end(struct cluster *c)
+{
+    fault_set_bugs("");
+    assert_null(cluster_violation(c));
+    cluster_free(c);
+}
+
+static bool count_all_but_beats(void *arg, size_t from, size_t to, const struct message *m)
+{
+    (void)from;
+    (void)to;
+    *(size_t *)arg += m->kind != MESSAGE_BEAT && m->kind != MESSAGE_COMPARE;
+    return true;
+}
+
+static void an_idle_group_sends_nothing_and_keeps_its_leader(void **state)
+{
+    (void)state;
+    size_t leader;
+    size_t messages = 0;
+    struct cluster *c = sleeping(1, 3, &leader);
+    uint64_t term = cluster_status(c, leader).term;
+
+    cluster_set_filter(c, count_all_but_beats, &messages);
+    cluster_advance(c, SLEEP_MAX_MS - 5000);
+    assert_int_equal(messages, 0);
+    cluster_advance(c, 10000); /* Behind everything else, it has a heartbeat now and then. */
+    assert_in_range(messages, 4, 20);
+    assert_int_equal(asleep(c, 3), 3);
+    assert_int_equal(cluster_leader(c, true), leader);
+    assert_int_equal(cluster_status(c, leader).term, term);
+    end(c);
+}
+
+static void a_proposal_waits_for_nothing(void **state)
+{
+    (void)state;
+    size_t leader;
+    struct cluster *c = sleeping(2, 3, &leader);
+    uint64_t term = cluster_status(c, leader).term;
+
+    cluster_advance(c, 10ull * ELECTION_TIMEOUT_MS);
+    assert_true(cluster_propose(c, leader, 16));
+    cluster_advance(c, 10);
+    assert_int_equal(cluster_acked(c), 2);
+    cluster_advance(c, 3ull * ELECTION_TIMEOUT_MS);
+    assert_int_equal(asleep(c, 3), 3);
+    assert_int_equal(cluster_status(c, leader).term, term);
+    end(c);
+}
+
+/* Until another one leads; limit_ms + 1: none does. */
+static uint64_t until_replaced(struct cluster *c, size_t leader, uint64_t limit_ms)
+{
+    uint64_t ms = 0;
+    for (; ms <= limit_ms && (cluster_leader(c, true) == leader || cluster_leader(c, true) == 3); ms++) {
+        cluster_advance(c, 1);
+    }
+    return ms;
+}
+
+/* Awake, a follower stands an election timeout and a little after the last heartbeat. */
+static bool is_replaced_in_time(uint64_t seed)
+{
+    size_t leader;
+    struct cluster *c = sleeping(seed, 3, &leader);
+    cluster_advance(c, 5ull * ELECTION_TIMEOUT_MS);
+    cluster_pause(c, leader, true);
+    uint64_t ms = until_replaced(c, leader, 3ull * ELECTION_TIMEOUT_MS);
+    end(c);
+    return ms >= ELECTION_TIMEOUT_MS - HEARTBEAT_MS && ms <= ELECTION_TIMEOUT_MS + HEARTBEAT_MS;
+}
+
+static void a_silent_leader_is_replaced_as_soon_as_awake(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        assert_true(is_replaced_in_time(seed));
+    }
+}
+
+static void a_dead_leader_is_replaced_at_once(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        size_t leader;
+        struct cluster *c = sleeping(seed, 3, &leader);
+        cluster_crash(c, leader, true);
+        assert_in_range(until_replaced(c, leader, 100), 1, 50);
+        cluster_advance(c, DROWSY_MS);
+        assert_int_equal(asleep(c, 3), 2); /* A node that is dead keeps no group awake. */
+        end(c);
+    }
+}
+
+/* Its lane beats on. */
+static bool is_stopped_one_replaced(uint64_t seed)
+{
+    size_t leader;
+    struct cluster *c = sleeping(seed, 3, &leader);
+    group_stop(cluster_group(c, leader));
+    bool is_replaced = until_replaced(c, leader, 3ull * ELECTION_TIMEOUT_MS) <= 3ull * ELECTION_TIMEOUT_MS;
+    end(c);
+    return is_replaced;
+}
+
+static void a_leader_that_stops_in_its_sleep_is_missed(void **state)
+{
+    (void)state;
+    assert_true(is_stopped_one_replaced(3));
+}
+
+static bool steps_down_alone(uint64_t seed)
+{
+    size_t leader;
+    struct cluster *c = sleeping(seed, 3, &leader);
+    cluster_pause(c, (leader + 1) % 3, true);
+    cluster_advance(c, 3ull * ELECTION_TIMEOUT_MS);
+    assert_true(cluster_status(c, leader).is_ready);
+    cluster_pause(c, (leader + 2) % 3, true);
+    cluster_advance(c, 4ull * ELECTION_TIMEOUT_MS);
+    bool leads = cluster_status(c, leader).is_leader;
+    end(c);
+    return !leads;
+}
+
+static void a_leader_without_a_majority_steps_down(void **state)
+{
+    (void)state;
+    assert_true(steps_down_alone(4));
+}
+
+static bool is_brought_level(uint64_t seed)
+{
+    size_t leader;
+    struct cluster *c = sleeping(seed, 3, &leader);
+    size_t away = (leader + 1) % 3;
+    for (size_t i = 0; i < 3; i++) {
+        cluster_cut(c, i, away, true);
+        cluster_cut(c, away, i, true);
+    }
+    assert_true(cluster_propose(c, leader, 16));
+    cluster_advance(c, 3ull * ELECTION_TIMEOUT_MS);
+    assert_true(group_is_asleep(cluster_group(c, leader)));
+    cluster_heal(c);
+    bool is_level = cluster_settle(c, DROWSY_MS);
+    end(c);
+    return is_level;
+}
+
+static void a_replica_that_was_away_gets_what_it_missed(void **state)
+{
+    (void)state;
+    assert_true(is_brought_level(5));
+}
+
+struct heartbeats {
+    size_t round;
+    uint64_t round_ms;
+    struct cluster *c;
+};
+
+static bool to_one_by_turns(void *arg, size_t from, size_t to, const struct message *m)
+{
+    struct heartbeats *h = arg;
+    if (m->kind != MESSAGE_APPEND_ENTRIES) {
+        return true;
+    }
+    h->round += h->round_ms != cluster_now_ms(h->c);
+    h->round_ms = cluster_now_ms(h->c);
+    return to == (from + 1 + h->round % 2) % 3;
+}
+
+/* Libraft has a time for each follower's heartbeat: an order may find the other follower asleep. */
+static void followers_that_hear_by_turns_sleep_all_the_same(void **state)
+{
+    (void)state;
+    size_t leader;
+    struct heartbeats h = {.c = sleeping(6, 3, &leader)};
+    cluster_set_filter(h.c, to_one_by_turns, &h);
+    group_wake(cluster_group(h.c, leader));
+    cluster_advance(h.c, DROWSY_MS);
+    assert_int_equal(asleep(h.c, 3), 3);
+    end(h.c);
+}
+
+/* A machine that was frozen for a moment has the beats of that time in its sockets. */
+static void a_follower_that_stood_still_disturbs_nobody(void **state)
+{
+    (void)state;
+    size_t leader;
+    struct cluster *c = sleeping(7, 5, &leader);
+    uint64_t term = cluster_status(c, leader).term;
+    cluster_pause(c, (leader + 1) % 5, true);
+    cluster_advance(c, 5ull * ELECTION_TIMEOUT_MS);
+    cluster_heal(c);
+    cluster_advance(c, 3ull * ELECTION_TIMEOUT_MS);
+    assert_int_equal(asleep(c, 5), 5);
+    assert_int_equal(cluster_status(c, leader).term, term);
+    end(c);
+}
+
+static void planted_bugs_are_found(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *bug;
+        bool (*holds)(uint64_t seed);
+    } planted[] = {
+        {"woken-late", is_replaced_in_time},           {"silence-unheard", is_replaced_in_time},
+        {"stopped-in-sleep", is_stopped_one_replaced}, {"minority-asleep", steps_down_alone},
+        {"laggard-left-asleep", is_brought_level},
+    };
+    for (size_t i = 0; i < sizeof planted / sizeof planted[0]; i++) {
+        bug = planted[i].bug;
+        uint64_t seed = 1;
+        while (seed <= SEEDS && planted[i].holds(seed)) {
+            seed++;
+        }
+        if (seed > SEEDS) {
+            fail_msg("%s is not found", planted[i].bug);
+        }
+    }
+    bug = "";
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_idle_group_sends_nothing_and_keeps_its_leader),
+        cmocka_unit_test(a_proposal_waits_for_nothing),
+        cmocka_unit_test(a_silent_leader_is_replaced_as_soon_as_awake),
+        cmocka_unit_test(a_dead_leader_is_replaced_at_once),
+        cmocka_unit_test(a_leader_that_stops_in_its_sleep_is_missed),
+        cmocka_unit_test(a_leader_without_a_majority_steps_down),
+        cmocka_unit_test(a_replica_that_was_away_gets_what_it_missed),
+        cmocka_unit_test(followers_that_hear_by_turns_sleep_all_the_same),
+        cmocka_unit_test(a_follower_that_stood_still_disturbs_nobody),
+        cmocka_unit_test(planted_bugs_are_found),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
