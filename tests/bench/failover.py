@@ -5,6 +5,9 @@ Each time one transfer is submitted over an open connection to a surviving node
 the moment the leader is killed, as a client does that sees its connection
 break. The node holds it until there is a leader and answers once the transfer
 is durable on a quorum and applied.
+
+Then the same with leaders that stand still (SIGSTOP), which only the election
+timeout shows.
 """
 
 import os
@@ -19,6 +22,7 @@ from harness import A, Cluster, Failure, check, settings, transfers
 from port import Port
 
 KILLS = number("--kills", 50)
+PAUSES = number("--pauses", 15)
 
 
 def submit(port):
@@ -53,19 +57,35 @@ def kill_once(cluster):
     return took * 1000, calm * 1000
 
 
+def pause_once(cluster):
+    """ms until accepted again."""
+    leader = cluster.leader(A)
+    port = Port(cluster.others(leader)[0])
+    submit(port)
+    leader.pause()
+    paused = time.monotonic()
+    submit(port)
+    took = time.monotonic() - paused
+    port.close()
+    leader.resume()
+    cluster.hashes_equal(A)
+    return took * 1000
+
+
 def main():
     with Cluster() as cluster:
         Bank(cluster, A)
         cluster.start()
         cluster.apply(settings(A))
         samples = [kill_once(cluster) for _ in range(KILLS)]
+        paused = [pause_once(cluster) for _ in range(PAUSES)]
     took, calm = zip(*samples)
     print(f"{KILLS} leaders killed (SIGKILL) one after the other, three nodes on one machine with {os.cpu_count()} "
           f"cores. ms from the kill until a transfer is accepted (durable on a quorum, applied); 'calm' is the same "
           f"submission with a living leader.\n")
     table(["", "median", "p90", "worst", "best"],
           [[name, *(f"{x:.1f}" for x in (statistics.median(v), sorted(v)[int(len(v) * 0.9)], max(v), min(v)))]
-           for name, v in (("failover", took), ("calm", calm))])
+           for name, v in (("killed", took), (f"paused, {PAUSES} times", paused), ("calm", calm))])
 
 
 if __name__ == "__main__":

@@ -198,6 +198,35 @@ static void what_the_journal_has_is_told_and_committed_later(void **state)
     assert_true(writer_is_idle(f->w));
 }
 
+/* Records that wait when a commit has ended beside which another job ran. */
+static uint64_t waiting_behind_a_commit(struct fixture *f, char first)
+{
+    struct job a = job_make(f, first, true);
+    struct job b = job_make(f, (char)(first + 1), true);
+    test_loop_hold(f->t, WORKER_COMMIT);
+    writer_submit(f->w, &a.job);
+    test_loop_advance(f->t, WRITER_LATE_MS);
+    writer_submit(f->w, &b.job);
+    writer_flush(f->w);
+    (void)test_loop_run(f->t);
+    test_loop_release(f->t, WORKER_COMMIT);
+    while (!is_stored(f, first) || strchr(f->order, first) == NULL) {
+        assert_true(test_loop_turn(f->t));
+    }
+    uint64_t waiting = journal_figures(writer_has_journal(f->w)).waiting;
+    test_loop_advance(f->t, 2 * WRITER_LATE_MS);
+    assert_true(writer_is_idle(f->w));
+    return waiting;
+}
+
+static void the_journal_keeps_what_ran_beside_a_commit(void **state)
+{
+    assert_int_equal(waiting_behind_a_commit(*state, 'a'), 1);
+    fault_set_bugs("released-uncommitted");
+    assert_int_equal(waiting_behind_a_commit(*state, 'c'), 0);
+    fault_set_bugs("");
+}
+
 static void the_store_runs_nothing_before_the_journal_has_it(void **state)
 {
     struct fixture *f = *state;
@@ -423,6 +452,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(what_the_journal_has_is_told_and_committed_later, setup, teardown),
         cmocka_unit_test_setup_teardown(the_store_runs_nothing_before_the_journal_has_it, setup, teardown),
+        cmocka_unit_test_setup_teardown(the_journal_keeps_what_ran_beside_a_commit, setup, teardown),
         cmocka_unit_test_setup_teardown(a_slow_journal_is_seen, setup, teardown),
         cmocka_unit_test_setup_teardown(who_waits_for_the_store_takes_all_along, setup, teardown),
         cmocka_unit_test_setup_teardown(what_waits_as_it_begins_goes_there_first, setup, teardown),
