@@ -29,7 +29,8 @@ struct options {
     const char *addresses[ADDRESSES_MAX];
     size_t addresses_count;
     struct aba *shards;
-    size_t shards_count;
+    size_t shards_count, leaders_count;
+    const char *leaders; /* A digit for each shard: the place of its leader among the addresses. */
     const char *originator;
     const char *identity; /* Directory with cert.pem, key.pem and ca.pem; NULL: in clear. */
     char prefix[TRANSFER_ID_SIZE_MAX / 2];
@@ -99,7 +100,10 @@ static int write_id(const struct client *c, unsigned i)
 static void build_request(struct client *c)
 {
     const struct options *o = &c->bench->options;
-    struct aba shard = o->shards[(c->number + c->sequence * o->clients) % o->shards_count];
+    size_t at = (c->number + c->sequence * o->clients) % o->shards_count;
+    if (at < o->leaders_count) {
+        c->connection = (unsigned)(o->leaders[at] - '0') % c->bench->connections_count;
+    }
     for (unsigned i = 0; i < o->transfers; i++) {
         struct transfer *t = &c->transfers[i];
         int n = write_id(c, i);
@@ -108,7 +112,7 @@ static void build_request(struct client *c)
         size_t account_at = n > ACCOUNT_SIZE_MAX ? (size_t)n - ACCOUNT_SIZE_MAX : 0;
         *t = (struct transfer){
             .id = span_of(c->ids[i], (size_t)n),
-            .routing_number = shard,
+            .routing_number = o->shards[at],
             .originator = span_str(o->originator),
             .sec = SEC_PPD,
             .entry_description = span_str("PAYROLL"),
@@ -124,7 +128,7 @@ static void build_request(struct client *c)
     }
     const struct request request = {
         .kind = REQUEST_SUBMIT,
-        .routing_number = shard,
+        .routing_number = o->shards[at],
         .timeout_ms = o->timeout_ms,
         .transfers = c->transfers,
         .transfers_count = o->transfers,
@@ -449,7 +453,7 @@ static int usage(const char *why)
         "usage: load --connect ADDR[,ADDR...] --shards ABA[,ABA...] [--originator NAME] [--rdfi ABA]\n"
         "            [--clients N] [--connections N] [--transfers M] [--seconds T | --count K]\n"
         "            [--warmup-ms MS] [--timeout-ms MS] [--prefix TEXT] [--identity DIR]\n"
-        "            [--random-ids] [--rate REQUESTS_A_SECOND]\n",
+        "            [--random-ids] [--leaders DIGITS] [--rate REQUESTS_A_SECOND]\n",
         why);
     return 2;
 }
@@ -485,6 +489,10 @@ static bool parse_option(struct options *o, int option, char *value)
         return o->addresses_count > 0;
     case 's':
         return o->shards == NULL && parse_shards(o, value);
+    case 'l':
+        o->leaders = value;
+        o->leaders_count = strlen(value);
+        return true;
     case 'o':
         o->originator = value;
         return true;
@@ -532,14 +540,15 @@ static bool parse_option(struct options *o, int option, char *value)
 static bool parse(struct options *o, int argc, char **argv)
 {
     static const struct option names[] = {
-        {"connect", required_argument, NULL, 'a'},    {"shards", required_argument, NULL, 's'},
-        {"originator", required_argument, NULL, 'o'}, {"rdfi", required_argument, NULL, 'r'},
-        {"identity", required_argument, NULL, 'i'},   {"prefix", required_argument, NULL, 'p'},
-        {"clients", required_argument, NULL, 'c'},    {"connections", required_argument, NULL, 'n'},
-        {"transfers", required_argument, NULL, 'm'},  {"seconds", required_argument, NULL, 't'},
-        {"count", required_argument, NULL, 'k'},      {"warmup-ms", required_argument, NULL, 'w'},
-        {"timeout-ms", required_argument, NULL, 'x'}, {"random-ids", no_argument, NULL, 'd'},
-        {"rate", required_argument, NULL, 'e'},       {NULL, 0, NULL, 0},
+        {"connect", 1, NULL, 'a'},    {"shards", 1, NULL, 's'},
+        {"originator", 1, NULL, 'o'}, {"rdfi", 1, NULL, 'r'},
+        {"identity", 1, NULL, 'i'},   {"prefix", 1, NULL, 'p'},
+        {"clients", 1, NULL, 'c'},    {"connections", 1, NULL, 'n'},
+        {"transfers", 1, NULL, 'm'},  {"seconds", 1, NULL, 't'},
+        {"count", 1, NULL, 'k'},      {"warmup-ms", 1, NULL, 'w'},
+        {"timeout-ms", 1, NULL, 'x'}, {"random-ids", 0, NULL, 'd'},
+        {"rate", 1, NULL, 'e'},       {"leaders", 1, NULL, 'l'},
+        {NULL, 0, NULL, 0},
     };
     int option = 0;
     while ((option = getopt_long(argc, argv, "", names, NULL)) != -1) {

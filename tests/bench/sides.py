@@ -1,5 +1,5 @@
 """The two sides of a comparison, three nodes each: Shardgate and the distribution's etcd. measure() puts one load on a
-side and says what came of it and what it cost. Clients of one group talk to its leader, on both sides."""
+side and says what came of it and what it cost. Clients talk to the leader, on both sides."""
 
 import collections
 import glob
@@ -83,7 +83,7 @@ class Ours(Side):
         self.cluster = Cluster(tls=tls)
         self.numbers = [routing_number(i) for i in range(groups)]
         self.identity = os.path.join(self.cluster.dir, "pki", "users", "admin") if tls else None
-        self.nodes = []
+        self.nodes, self.leaders = [], ""
 
     def __enter__(self):
         c = self.cluster
@@ -100,10 +100,14 @@ class Ours(Side):
     def pids(self):
         leader = self.cluster.leader(self.numbers[0])
         self.nodes = [leader, *self.cluster.others(leader)]
+        places = {n.name: str(i) for i, n in enumerate(self.nodes)}
+        led = {s["routing_number"]: s["leader"] for s in self.cluster.ask("shards", "list")["shards"]}
+        self.leaders = "".join(places.get(led[aba], "0") for aba in self.numbers)
         return [n.proc.pid for n in self.nodes]
 
     def load(self, load, *args):
         to = self.nodes if load.groups > 1 else self.nodes[:1]
+        args += ("--leaders", self.leaders) if load.groups > 1 else ()
         result = run("load", "--connect", ",".join(n.client for n in to), "--shards", ",".join(self.numbers[:load.groups]),
                      "--transfers", load.transfers, "--random-ids", *(("--identity", self.identity) if self.identity else ()),
                      *args)
