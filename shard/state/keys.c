@@ -11,7 +11,8 @@ CHECK_STATIC(STATE_KEY_SIZE >= 2 + NAME_SIZE_MAX + 1 + STREAM_NAME_SIZE_MAX + 4,
 
 struct state_key key_table(enum state_table table)
 {
-    struct state_key k = {.n = 1};
+    struct state_key k; /* Not filled with zeros: that was a twentieth of what sealing costs. */
+    k.n = 1;
     k.b[0] = (uint8_t)table;
     return k;
 }
