@@ -1,5 +1,6 @@
 #include "storage/own_lanes.h"
 
+#include "proto/audit.h"
 #include "proto/base/check.h"
 #include "storage/log.h"
 
@@ -9,6 +10,11 @@
 #define LOG_OWN_LANES "own-lanes" /* The key's first byte is that of no group. */
 
 enum { RECORD_SIZE = 8 * (2 + LANES_MAX) };
+
+unsigned own_lanes_spread(uint64_t group, size_t shared)
+{
+    return group <= AUDIT_GROUP ? 0 : (unsigned)(((group * 0x9e3779b97f4a7c15ull) >> 32) % shared);
+}
 
 unsigned own_lanes_find(const struct own_lanes *o, uint64_t group)
 {
@@ -23,7 +29,7 @@ unsigned own_lanes_find(const struct own_lanes *o, uint64_t group)
 bool own_lanes_counts(const struct own_lanes *o, unsigned lane, uint64_t group)
 {
     unsigned own = own_lanes_find(o, group);
-    return own != 0 ? lane == own : o->generation == 0 || lane < o->shared;
+    return own != 0 ? lane == own : o->generation == 0 || lane == own_lanes_spread(group, o->shared);
 }
 
 static enum sg_err decode(struct span value, struct own_lanes *out)

@@ -1,7 +1,7 @@
 /* Which groups have a lane of their own.
  *
  * Groups are spread over the first lanes of a node by their numbers. Each lane behind those is one group's, or
- * nobody's. One record of the first lane's store says whose: so what a group has lies in one lane, although
+ * nobody's. One record of the first lane's store says how many are shared, and whose the others are: so what a group has lies in one lane, although
  * it passes from one store to another, which have no transaction in common. What another lane's store has of the
  * group is left over, and counts for nothing. */
 #ifndef STORAGE_OWN_LANES_H
@@ -16,6 +16,8 @@ struct own_lanes {
     uint64_t group[LANES_MAX]; /* By lane: whose it is; 0: shared, or nobody's. */
 };
 
+/* Which of so many shared lanes a group lives on, unless it has one of its own. The catalog and the audit log: the first. */
+unsigned own_lanes_spread(uint64_t group, size_t shared);
 /* The lane of its own that the group has; 0, which is shared: none. */
 unsigned own_lanes_find(const struct own_lanes *o, uint64_t group);
 /* Does what this lane's store has of the group count? */

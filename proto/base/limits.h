@@ -13,7 +13,9 @@
 #define OPENINGS_MAX 2        /* Of these, for reading the logs of shards that are opened. */
 #define OPENING_SHARDS_MAX 16 /* Read by one of them in one go, */
 #define OPENING_SHARDS_PER 64 /* one more for so many shards of the lane. */
-#define TURN_SLOW_US 25000    /* A loop's turn or a writer's job that takes longer is told. */
+#define SPREAD_PIECES_A_COMMIT \
+    64                     /* Slices of replicas that go to other lanes when a node starts with more. */
+#define TURN_SLOW_US 25000 /* A loop's turn or a writer's job that takes longer is told. */
 
 /* --- Cluster ------------------------------------------------------------ */
 #define NODES_MAX 32 /* Ids: of founders, of nodes that came later, and of those that were removed. */

@@ -8,15 +8,26 @@
 #include "storage/log.h"
 #include "storage/replay.h"
 #include "supervisor/node/node_impl.h"
+#include "supervisor/node/spread.h"
 
 #define META_STARTED "started" /* Wall clock, milliseconds. */
+
+/* What the owner's note of a store says. */
+struct made_for {
+    size_t shared; /* Lanes. */
+    bool has_journal;
+};
+
+static size_t shared_lanes(const struct node *n)
+{
+    return n->options.lanes_count - n->options.own_lanes_count;
+}
 
 /* "cluster/node/lanes": what a data directory was made for. What may stand behind it makes
  * programs say that the directory is none of theirs, and which version it needs. */
 static void owner_text(const struct node *n, char *out, size_t size)
 {
-    (void)snprintf(out, size, "%s/%s/%zu", n->cluster, n->self->name,
-                   n->options.lanes_count - n->options.own_lanes_count);
+    (void)snprintf(out, size, "%s/%s/%zu", n->cluster, n->self->name, shared_lanes(n));
 }
 
 static void owner_with_journal(struct span owner, struct bytes *out)
@@ -38,11 +49,18 @@ enum sg_err identity_note_journal(struct kv *kv, struct kv_txn *txn)
     return err == SG_NOTFOUND ? SG_CORRUPT : err;
 }
 
-static bool is_owner(struct span found, const char *owner)
+/* With any number of lanes: that of the first store counts. */
+static bool is_owner(const struct node *n, struct span found, struct made_for *out)
 {
     struct bytes text = BYTES_NONE;
-    owner_with_journal(span_str(owner), &text);
-    bool is_same = span_is(found, owner) || span_eq(found, span_bytes(&text));
+    char owner[2 * NAME_SIZE_MAX + 16];
+    bool is_same = false;
+    for (size_t shared = 1; !is_same && shared <= LANES_MAX; shared++) {
+        (void)snprintf(owner, sizeof owner, "%s/%s/%zu", n->cluster, n->self->name, shared);
+        owner_with_journal(span_str(owner), &text);
+        *out = (struct made_for){shared, span_eq(found, span_bytes(&text))};
+        is_same = out->has_journal || span_is(found, owner);
+    }
     bytes_release(&text);
     return is_same;
 }
@@ -133,8 +151,8 @@ static enum sg_err identity_make(struct node *n)
 }
 
 /* Reads one lane's identity; SG_NOTFOUND when it was never used. */
-static enum sg_err identity_read(struct node *n, size_t lane, struct identity *out, char *why,
-                                 size_t why_size)
+static enum sg_err identity_read(struct node *n, size_t lane, struct identity *out, struct made_for *made,
+                                 char *why, size_t why_size)
 {
     struct kv *kv = n->options.lanes[lane].kv;
     char owner[2 * NAME_SIZE_MAX + 16];
@@ -155,7 +173,7 @@ static enum sg_err identity_read(struct node *n, size_t lane, struct identity *o
     memcpy(out->b, value.p, IDENTITY_SIZE);
     err = meta_get(kv, txn, META_OWNER, &value);
     owner_text(n, owner, sizeof owner);
-    if (err == SG_OK && !is_owner(value, owner)) {
+    if (err == SG_OK && !is_owner(n, value, made)) {
         char found[128];
         (void)snprintf(why, why_size,
                        "the data directory was made for %s (cluster/node/lanes), this node is %s: use the "
@@ -212,7 +230,7 @@ static enum sg_err own_lanes_keep(struct node *n, struct kv_txn *txn)
     if (n->own_lanes.generation == 0 && n->options.own_lanes_count == 0) {
         return SG_OK;
     }
-    n->own_lanes.shared = n->options.lanes_count - n->options.own_lanes_count;
+    n->own_lanes.shared = shared_lanes(n);
     n->own_lanes.generation += 2;
     return own_lanes_put(n->options.lanes[0].kv, txn, &n->own_lanes);
 }
@@ -299,12 +317,88 @@ static enum sg_err own_lanes_load(struct node *n, char *why, size_t why_size)
     return SG_OK;
 }
 
+/* Commits n->own_lanes. is_spread: with it the owner's note, so that no program takes the directory for one with fewer lanes. */
+static enum sg_err lanes_note(struct node *n, bool is_spread)
+{
+    struct kv *kv = n->options.lanes[0].kv;
+    char owner[2 * NAME_SIZE_MAX + 16];
+    struct bytes text = BYTES_NONE;
+    struct kv_txn *txn;
+    enum sg_err err = kv_begin(kv, true, &txn);
+    if (err != SG_OK) {
+        return err;
+    }
+    n->own_lanes.generation += 2; /* As in own_lanes_keep(). */
+    owner_text(n, owner, sizeof owner);
+    owner_with_journal(span_str(owner), &text);
+    err = own_lanes_put(kv, txn, &n->own_lanes);
+    err = err == SG_OK && is_spread ? meta_keep(kv, txn, META_OWNER, span_bytes(&text)) : err;
+    bytes_release(&text);
+    if (err != SG_OK) {
+        kv_abort(kv, txn);
+        return err;
+    }
+    return kv_commit(kv, txn);
+}
+
+static enum sg_err lanes_may_change(const struct node *n, const struct made_for *made, char *why,
+                                    size_t why_size)
+{
+    char aba[ABA_TEXT_SIZE], cause[160] = "";
+    for (size_t i = 0; i < LANES_MAX; i++) {
+        if (n->own_lanes.group[i] != 0) {
+            (void)snprintf(cause, sizeof cause,
+                           "%s has a lane of its own, which 'shardgate shards demote' takes back",
+                           aba_text((struct aba){(uint32_t)n->own_lanes.group[i]}, aba));
+        }
+    }
+    if (shared_lanes(n) < made->shared) {
+        (void)snprintf(cause, sizeof cause, "their number can be raised only");
+    } else if (!made->has_journal) { /* An earlier program would run what is left in the old lanes. */
+        (void)snprintf(cause, sizeof cause,
+                       "that needs a cluster that is formed, and 'shardgate upgrade finalize'");
+    }
+    (void)snprintf(
+        why, why_size,
+        "the data directory has %zu lanes, the configuration %zu: %s. With lanes: %zu the node starts",
+        made->shared, shared_lanes(n), cause, made->shared);
+    return cause[0] == '\0' ? SG_OK : SG_REFUSED;
+}
+
+/* More lanes. The stores have no commit in common, so the record in the first one says which of a replica's two copies counts
+ * (storage/own_lanes.h), and whenever the node dies, its next start finds each replica whole in exactly one lane:
+ *
+ *   - The record says the old number before anything is copied. The copies are left over until the last commit here, and a
+ *     start with either number removes them.
+ *   - With that commit the copies count. All of them were committed before, and nothing has run since. What the old lanes have
+ *     is left over, and the running node removes it.
+ *
+ * The journals have been replayed, and no record is put in twice. */
+static enum sg_err lanes_raise(struct node *n, size_t shared_before, char *why, size_t why_size)
+{
+    struct log_scope scope = {.node = n->self->name};
+    const struct own_lanes after = {.generation = 1, .shared = shared_lanes(n)};
+
+    logger_line(LOG_INFO, &scope, "lanes.spreading", "from=%zu to=%zu", shared_before, shared_lanes(n));
+    (void)snprintf(why, why_size, "the store of lane 0 cannot be written");
+    n->own_lanes.shared = shared_before;
+    enum sg_err err = lanes_note(n, false);
+    err = err == SG_OK ? spread_copy(n, &n->own_lanes, &after, why, why_size) : err;
+    if (err != SG_OK) {
+        return err;
+    }
+    FAULT_POINT("lanes.copied");
+    n->own_lanes.shared = after.shared;
+    return lanes_note(n, true);
+}
+
 static enum sg_err lanes_load(struct node *n, char *why, size_t why_size)
 {
+    struct made_for made = {.shared = 0};
     enum sg_err err;
 
     (void)snprintf(why, why_size, "the store of lane 0 cannot be read");
-    err = identity_read(n, 0, &n->identity, why, why_size);
+    err = identity_read(n, 0, &n->identity, &made, why, why_size);
     if (err == SG_NOTFOUND) {
         err = other_lanes_are_new(n, why, why_size);
         if (err != SG_OK) {
@@ -317,11 +411,15 @@ static enum sg_err lanes_load(struct node *n, char *why, size_t why_size)
         return err;
     }
     err = err == SG_OK ? own_lanes_load(n, why, why_size) : err;
+    /* A store that was made anew from its pages may have an older note of its owner. */
+    made.shared = n->own_lanes.generation > 0 ? n->own_lanes.shared : made.shared;
+    bool is_changed = made.shared != shared_lanes(n);
+    err = err == SG_OK && is_changed ? lanes_may_change(n, &made, why, why_size) : err;
     for (size_t i = 1; err == SG_OK && i < n->options.lanes_count; i++) {
         struct identity other;
-        bool is_nobodys =
-            i >= n->options.lanes_count - n->options.own_lanes_count && n->own_lanes.group[i] == 0;
-        err = identity_read(n, i, &other, why, why_size);
+        bool is_nobodys = i >= made.shared && n->own_lanes.group[i] == 0;
+        (void)snprintf(why, why_size, "the store of lane %zu cannot be read or written", i);
+        err = identity_read(n, i, &other, &(struct made_for){.shared = 0}, why, why_size);
         if (err == SG_NOTFOUND && is_nobodys) { /* There are more of them than at the last start. */
             err = lane_make(n, i);
         } else if (err == SG_NOTFOUND || (err == SG_OK && memcmp(&other, &n->identity, sizeof other) != 0)) {
@@ -333,7 +431,7 @@ static enum sg_err lanes_load(struct node *n, char *why, size_t why_size)
             err = SG_REFUSED;
         }
     }
-    return err;
+    return err == SG_OK && is_changed ? lanes_raise(n, made.shared, why, why_size) : err;
 }
 
 /* Before anything is read: terms, votes and entries that others rely on may be there only. */

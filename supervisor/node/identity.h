@@ -26,7 +26,7 @@ MUST_USE enum sg_err identity_write(struct kv *kv, struct kv_txn *txn, const str
 #define MEMBER_RECORD_SIZE (8 + IDENTITY_SIZE)
 
 /* Puts into each store what only its journal has; then reads or makes this directory's identity and,
- * if formed, the members' ones.
+ * if formed, the members' ones. With more lanes than before it spreads the groups over them (spread.h).
  * One commit in each store: what was read is durable when it returns SG_OK.
  * SG_REFUSED, SG_CORRUPT, SG_IO: why says which and what to do. */
 MUST_USE enum sg_err identity_load(struct node *n, char *why, size_t why_size);

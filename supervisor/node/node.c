@@ -42,17 +42,11 @@ struct log_scope node_scope(const struct node *n)
     return (struct log_scope){.node = n->self->name};
 }
 
-unsigned node_lane_number(uint64_t group, size_t lanes_count)
-{
-    /* Guests live on lane 0; the rest is spread by a multiplicative hash. */
-    return group < LANE_GUESTS ? 0 : (unsigned)(((group * 0x9e3779b97f4a7c15ull) >> 32) % lanes_count);
-}
-
 struct lane *node_lane_of(struct node *n, uint64_t group)
 {
     unsigned own = relocate_own_lane(n, group);
     return &n->lanes[own != 0 ? own
-                              : node_lane_number(group, n->options.lanes_count - n->options.own_lanes_count)];
+                              : own_lanes_spread(group, n->options.lanes_count - n->options.own_lanes_count)];
 }
 
 void node_fatal(struct node *n, enum sg_err err, const char *why)

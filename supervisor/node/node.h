@@ -106,10 +106,6 @@ MUST_USE enum sg_err node_new(const struct node_options *options, struct node **
                               size_t why_size);
 void node_start(struct node *n);
 
-/* Which lane of a node with so many shared ones a group lives on, unless it has one of its own: for ever, because its
- * data lies there. */
-unsigned node_lane_number(uint64_t group, size_t lanes_count);
-
 /* A frame from the link; taken over. from: as the link has proved, 0: it has not. Returns the
  * node that it was proved to come from, 0: nobody knows. */
 uint64_t node_frame(struct node *n, uint64_t from, struct bytes *frame);

@@ -315,7 +315,7 @@ static enum sg_err begin(struct node *n, uint64_t group, bool wants_own, bool is
     struct relocation *r = &n->relocation;
     unsigned own = relocate_own_lane(n, group);
     size_t shared = n->options.lanes_count - n->options.own_lanes_count;
-    unsigned to = wants_own ? relocate_free_lane(n) : node_lane_number(group, shared);
+    unsigned to = wants_own ? relocate_free_lane(n) : own_lanes_spread(group, shared);
 
     CHECK(group >= LANE_GUESTS);
     if (atomic_load(&r->is_on)) {

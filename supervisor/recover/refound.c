@@ -1,3 +1,4 @@
+#include "storage/own_lanes.h"
 #include "supervisor/recover/refound.h"
 
 #include <errno.h>
@@ -216,7 +217,7 @@ static struct kv *want(void *impl, const struct archive_group *g)
     for (size_t i = 0; i < r->voters_count; i++) {
         is_held = is_held || r->voters[i] == r->self + 1;
     }
-    return is_held && r->voters_count > 0 ? &r->lanes[node_lane_number(g->id, r->lanes_count)] : NULL;
+    return is_held && r->voters_count > 0 ? &r->lanes[own_lanes_spread(g->id, r->lanes_count)] : NULL;
 }
 
 static bool has_shard(const void *plan, struct aba shard)

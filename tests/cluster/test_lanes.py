@@ -84,6 +84,37 @@ def test_lanes():
         c.wait_files(numbers[0], "uploaded")
 
 
+def test_more_lanes_by_a_restart():
+    """Node by node; one dies when all is copied and nothing of that counts yet."""
+    numbers = [routing_number(500 + i) for i in range(8)]
+    with Cluster() as c:
+        c.start()
+        for aba in numbers:
+            Bank(c, aba)
+        c.apply(settings(*numbers))
+        until("all led", lambda: c.ask("status")["shards"]["without_leader"] == 0)
+        for node in c.nodes:
+            for aba in numbers:
+                c.accept(transfers(aba, 3))
+            node.kill()
+            with open(node.config, "a", encoding="utf-8") as f:
+                f.write("lanes: 3\n")
+            if node is c.nodes[0]:
+                node.start(fault="lanes.copied=kill")
+                check(node.wait_end() != 0, "it dies at the fault")
+                listed = json.loads(c.cli("shards", "list", "--data-dir", node.dir, "-o", "json").stdout)["shards"]
+                same(sorted(row["routing_number"] for row in listed), sorted(numbers), "each replica once")
+            mark = node.log_mark()
+            node.start()
+            c.wait_up(node)
+            node.wait_log("lanes.spreading", mark)
+            for aba in numbers:
+                c.hashes_equal(aba)
+            check("snapshot" not in node.log_text()[mark:], "its replicas are its own, not copies of the leaders'")
+        for aba in numbers:
+            same(c.ask("shards", "show", aba)["pending"]["entries"], 9, f"pending entries of {aba}")
+
+
 class Payments:
     """One batch after the other for A, until close(); what was answered is in the ledger."""
 
@@ -175,7 +206,8 @@ def test_a_lane_of_its_own():
         c.wait_up(third)
         c.hashes_equal(A)
         c.run("windows", "close", A)
-        c.wait_files(A, "uploaded")
+        until("all is in files", lambda: c.ask("shards", "show", A)["pending"]["entries"] == 0)
+        c.wait_files(A, "uploaded", len(c.ask("files", "list", A)["files"]))
         ledger.settle(c, A, bank)
 
 

@@ -16,6 +16,7 @@
 
 #include "proto/audit.h"
 #include "proto/base/mem.h"
+#include "storage/own_lanes.h"
 #include "supervisor/node/identity.h"
 #include "supervisor/recover/load.h"
 #include "supervisor/recover/refound.h"
@@ -166,7 +167,7 @@ struct new_machine {
 static struct kv *want(void *impl, const struct archive_group *g)
 {
     struct new_machine *m = impl;
-    return &m->lanes[node_lane_number(g->id, m->host->lanes_count)];
+    return &m->lanes[own_lanes_spread(g->id, m->host->lanes_count)];
 }
 
 static enum sg_err loaded(void *impl, struct kv *kv, const struct archive_group *g, char *why,

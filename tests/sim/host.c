@@ -36,7 +36,7 @@ struct sim_lane *host_lane_of(struct sim_host *h, uint64_t group)
         CHECK(own_lanes_get(kv, txn, &own) == SG_OK);
     }
     unsigned lane = own_lanes_find(&own, group);
-    return &h->lanes[lane != 0 ? lane : node_lane_number(group, h->sim->plan.lanes)];
+    return &h->lanes[lane != 0 ? lane : own_lanes_spread(group, h->shared_lanes)];
 }
 
 struct kv *host_kv(struct sim_host *h, uint64_t group)

@@ -7,6 +7,10 @@
 struct lane_slot;
 
 void lanes_begin(struct sim *s);
+/* A process begins: perhaps with one more shared lane. */
+void lanes_raise(struct sim_host *h);
+/* The shards of which the shared lane that they belong in has a replica, a bit each. */
+uint32_t lanes_stored(struct sim_host *h);
 /* I-41: a replica runs here: is this its lane? */
 void lanes_look(struct sim_host *h, const struct lane_slot *slot, bool is_home);
 /* I-41: has each store what its lane has, and nothing of others? */

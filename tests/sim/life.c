@@ -3,6 +3,7 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/verbs/table.h"
+#include "tests/sim/lanes.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/durable.h"
 #include "tests/sim/operations.h"
@@ -46,6 +47,7 @@ void host_init(struct sim_host *h, struct sim *s, unsigned index)
     h->index = index;
     (void)snprintf(h->name, sizeof h->name, "n%u", index + 1);
     h->lanes_count = s->plan.lanes + s->plan.own_lanes;
+    h->shared_lanes = s->plan.lanes;
     for (unsigned i = 0; i < h->lanes_count; i++) {
         struct sim_lane *l = &h->lanes[i];
         char name[16];
@@ -101,6 +103,10 @@ static void boot(void *arg)
     struct sim_host *h = b->host;
     char why[512] = "";
     bank_host_begins(h);
+    unsigned shared = h->shared_lanes;
+    uint32_t stored = h->lanes_count - shared >= 2 ? lanes_stored(h) : 0;
+    lanes_raise(h);
+    b->options.own_lanes_count = h->lanes_count - h->shared_lanes;
     enum sg_err err = node_new(&b->options, &h->node, why, sizeof why);
 
     if (err != SG_OK) {
@@ -113,6 +119,9 @@ static void boot(void *arg)
         h->up = false;
         h->lost = true; /* An operator's work. */
         return;
+    }
+    if (shared != h->shared_lanes && (stored & ~lanes_stored(h)) != 0) {
+        sim_fail(h->sim, "I-41", "%s has lost a replica when it got more lanes", h->name);
     }
     check_started(h);
     node_start(h->node);
@@ -136,7 +145,6 @@ void host_start(struct sim_host *h)
                               .joins = h->index >= s->plan.nodes - s->plan.joiners,
                               .node_zone = nodes_zone(h),
                               .lanes_count = h->lanes_count,
-                              .own_lanes_count = s->plan.own_lanes,
                               .link = &h->link,
                               .verbs = verbs_table(),
                               .zone = host_zone,

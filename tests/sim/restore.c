@@ -9,6 +9,7 @@
 
 #include "proto/base/mem.h"
 #include "storage/log.h"
+#include "storage/own_lanes.h"
 #include "supervisor/node/node_impl.h"
 #include "supervisor/recover/feed.h"
 #include "tests/sim/check.h"
@@ -162,7 +163,7 @@ static void refused(struct client_call *c, const struct reply *reply)
 static void spoil(struct sim_host *h)
 {
     uint64_t group = sim_shard_aba(RESTORE_SHARD).n;
-    struct mem_kv *disk = h->lanes[node_lane_number(group, h->lanes_count)].disk;
+    struct mem_kv *disk = h->lanes[own_lanes_spread(group, h->lanes_count)].disk;
     struct kv kv;
     struct kv_txn *txn;
     mem_kv_open(disk, &kv);

@@ -135,6 +135,7 @@ struct sim_host {
     uint64_t refused_us; /* Since then, though nothing is wrong with it; 0: it is not. */
     struct sim_lane lanes[SIM_LANES_MAX];
     unsigned lanes_count;
+    unsigned shared_lanes; /* Of them; the others are each for one shard alone. */
     struct link link;
     struct node *node;
     struct bank_agent *agent;      /* NULL: its lanes ask the banks by themselves. */

@@ -1,3 +1,4 @@
+#include "storage/own_lanes.h"
 #include "tests/support/restore_world.h"
 
 #include <setjmp.h>
@@ -64,7 +65,7 @@ void restore_world_spoil(struct restore_world *r, size_t node)
     struct kv kv;
     struct kv_txn *txn;
     assert_true(node_world_leave(r->w, node, 20000));
-    mem_kv_open(node_world_disk(r->w, node, node_lane_number(ABA_A, LANES)), &kv);
+    mem_kv_open(node_world_disk(r->w, node, own_lanes_spread(ABA_A, LANES)), &kv);
     assert_int_equal(kv_begin(&kv, true, &txn), SG_OK);
     assert_int_equal(log_distrust_put(&kv, txn, ABA_A, 1, span_str("spoilt")), SG_OK);
     assert_int_equal(group_salvage(&kv, txn, ABA_A, &(struct group_known){0}, "spoilt"), SG_OK);

@@ -28,6 +28,7 @@ static void test_which_lane_counts(void **state)
         {"where it was before, something may be left", HOT, 1, true, false},
         {"where it is to go next, a copy may have begun", HOT, 2, true, false},
         {"a shared lane has the others", OTHER, 0, true, true},
+        {"and no other one: it may have had them when there were fewer", OTHER, 1, true, false},
         {"what has gone back to the shared ones is left over in its own", OTHER, 2, true, false},
         {"nobody shares an own lane", OTHER, 3, true, false},
     };

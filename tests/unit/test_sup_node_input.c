@@ -107,7 +107,7 @@ static void limits_what_a_lane_has_not_looked_at(void **state)
     struct bytes data = BYTES_NONE;
     struct bytes frame = BYTES_NONE;
 
-    while (node_lane_number(m.group, 2) != 1) {
+    while (own_lanes_spread(m.group, 2) != 1) {
         m.group++; /* None of its groups: nobody answers. */
     }
     memset(bytes_extend(&data, DATA_BYTES), 'x', DATA_BYTES);

@@ -7,6 +7,8 @@
 
 #include <cmocka.h>
 
+#include "proto/base/fault.h"
+#include "storage/log.h"
 #include "tests/support/node_check.h"
 
 /* Nodes of two lanes; the second one is for one shard alone. */
@@ -162,6 +164,175 @@ static void a_lane_is_free_when_its_replica_has_left(void **state)
     node_world_free(w);
 }
 
+/* --- More lanes by a restart --------------------------------------------------------------------- */
+
+#define SHARDS_SIX SHARDS_AB " 091000019 021000021 026009593 011000015"
+static const uint32_t six[] = {ABA_A, ABA_B, 91000019, 21000021, 26009593, 11000015};
+
+/* Nodes of four stores, two of them shared; each shard has a payment. Node 0 is dead then. */
+static struct node_world *with_two_lanes(void)
+{
+    struct node_world *w = node_world_new(3, 4);
+    node_world_set_own_lanes(w, 2);
+    node_world_start_all(w);
+    assert_true(node_world_formed(w, 3000));
+    node_check_ok(node_world_apply(w, 0, SHARDS_SIX));
+    for (size_t i = 0; i < 6; i++) {
+        assert_int_not_equal(node_world_leader(w, six[i], 3000), 3);
+        node_check_ok(node_check_submit(w, 0, "paid", six[i]));
+    }
+    node_world_advance(w, 30);
+    node_world_kill(w, 0);
+    return w;
+}
+
+/* Before it hears of anybody, so nothing of it came from the others. Then the old copies go. */
+static bool starts_with_all(struct node_world *w, size_t shared)
+{
+    bool has_all = true;
+    node_world_set_own_lanes(w, 4 - shared);
+    assert_int_equal(node_world_start(w, 0), SG_OK);
+    node_world_cut(w, 0, 1, true);
+    node_world_cut(w, 0, 2, true);
+    node_world_advance(w, 300);
+    for (size_t i = 0; i < 6; i++) {
+        const struct lane_slot *s = node_world_slot(w, 0, six[i]);
+        struct group_status status = {.last_index = 0};
+        if (s != NULL && s->shard != NULL && s->lane->number == own_lanes_spread(six[i], shared)) {
+            group_status(shard_group(s->shard), &status);
+        }
+        has_all = has_all && status.last_index >= 4 && !status.is_rebuilding && !status.stopped;
+    }
+    node_world_cut(w, 0, 1, false);
+    node_world_cut(w, 0, 2, false);
+    return has_all;
+}
+
+static size_t groups_stored(struct node_world *w)
+{
+    struct bytes groups = BYTES_NONE;
+    for (size_t i = 0; i < 4; i++) {
+        struct kv *kv = node_world_node(w, 0)->lanes[i].kv;
+        struct kv_txn *txn;
+        assert_int_equal(kv_begin(kv, false, &txn), SG_OK);
+        assert_int_equal(log_groups(kv, txn, &groups), SG_OK);
+        kv_abort(kv, txn);
+    }
+    size_t count = groups.n / sizeof(uint64_t);
+    bytes_release(&groups);
+    return count;
+}
+
+static void a_node_starts_with_more_lanes(void **state)
+{
+    (void)state;
+    struct node_world *w = with_two_lanes();
+    assert_true(starts_with_all(w, 3));
+    node_world_advance(w, 8000);
+    assert_int_equal(groups_stored(w), 6 + LANE_GUESTS);
+    node_world_kill(w, 1); /* So that nothing goes without node 0. */
+    for (size_t i = 0; i < 6; i++) {
+        assert_int_not_equal(node_world_leader(w, six[i], 5000), 3);
+        const struct reply *r = node_check_submit(w, 0, "paid", six[i]);
+        node_check_ok(r);
+        assert_int_equal(r->results[0].outcome, OUTCOME_FOLDED);
+    }
+    node_world_kill(w, 0);
+    node_world_set_own_lanes(w, 2);
+    assert_int_equal(node_world_start(w, 0), SG_REFUSED);
+    assert_non_null(strstr(node_world_why(w), "can be raised only. With lanes: 3 the node starts"));
+    node_world_free(w);
+}
+
+static enum sg_err fail_a_commit(void *impl, enum mem_kv_op op)
+{
+    int *left = impl;
+    return op == MEM_KV_COMMIT && (*left)-- <= 0 ? SG_IO : SG_OK;
+}
+
+/* Until it gets through. Afterwards the node goes on with the number that its directory has, and the next try must not believe
+ * what this one has left. */
+static void more_lanes_end_at_any_commit_and_nothing_is_lost(void **state)
+{
+    (void)state;
+    enum sg_err err = SG_IO;
+    int commits = 0;
+    for (; err != SG_OK; commits++) {
+        struct node_world *w = with_two_lanes();
+        int left = commits;
+        for (size_t i = 0; i < 4; i++) {
+            mem_kv_set_fault(node_world_disk(w, 0, i), fail_a_commit, &left);
+        }
+        node_world_set_own_lanes(w, 1);
+        err = node_world_start(w, 0);
+        for (size_t i = 0; i < 4; i++) {
+            mem_kv_set_fault(node_world_disk(w, 0, i), NULL, NULL);
+        }
+        node_world_set_own_lanes(w, 2);
+        if (err == SG_OK || node_world_start(w, 0) == SG_OK) {
+            node_world_kill(w, 0);
+        }
+        assert_true(starts_with_all(w, 3 + (size_t)commits % 2));
+        node_world_free(w);
+    }
+    assert_true(commits > 6);
+}
+
+static void put_stale_replica(struct node_world *w, size_t lane, uint64_t group)
+{
+    struct kv kv;
+    struct kv_txn *txn;
+    mem_kv_open(node_world_disk(w, 0, lane), &kv);
+    assert_int_equal(kv_begin(&kv, true, &txn), SG_OK);
+    assert_int_equal(group_join(&kv, txn, group, (struct group_floor){0}), SG_OK);
+    assert_int_equal(kv_commit(&kv, txn), SG_OK);
+    kv_close(&kv);
+}
+
+static bool is_left_over_believed(void)
+{
+    struct node_world *w = with_two_lanes();
+    uint64_t gone = 1000;
+    while (own_lanes_spread(gone, 3) != 2) {
+        gone++;
+    }
+    put_stale_replica(w, 2, gone);
+    node_world_set_own_lanes(w, 1);
+    assert_int_equal(node_world_start(w, 0), SG_OK);
+    node_world_advance(w, 20);
+    bool is_believed = node_world_slot(w, 0, gone) != NULL;
+    node_world_free(w);
+    return is_believed;
+}
+
+static void what_was_left_in_a_new_lane_does_not_count(void **state)
+{
+    (void)state;
+    assert_false(is_left_over_believed());
+    fault_set_bugs("spread-over-left-over");
+    assert_true(is_left_over_believed());
+    fault_set_bugs("");
+}
+
+static void more_lanes_are_refused_with_what_to_do(void **state)
+{
+    (void)state;
+    struct node_world *w = with_two_lanes();
+    mem_kv_set_free_bytes(node_world_disk(w, 0, 2), STORE_FREE_SPACE_MIN_BYTES);
+    node_world_set_own_lanes(w, 1);
+    assert_int_equal(node_world_start(w, 0), SG_REFUSED);
+    assert_non_null(strstr(node_world_why(w), "no room for copies of them. Nothing is lost: with lanes: 2"));
+    mem_kv_set_free_bytes(node_world_disk(w, 0, 2), 1ull << 40);
+    assert_true(starts_with_all(w, 2));
+    node_world_advance(w, 3000);
+    node_check_ok(node_world_verb(w, 0, REQUEST_SHARDS_PROMOTE, ABA_A, NULL));
+    node_world_kill(w, 0);
+    node_world_set_own_lanes(w, 1);
+    assert_int_equal(node_world_start(w, 0), SG_REFUSED);
+    assert_non_null(strstr(node_world_why(w), "231380104 has a lane of its own"));
+    node_world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +342,10 @@ int main(void)
         cmocka_unit_test(the_next_leader_is_waited_for),
         cmocka_unit_test(who_reads_what_has_left_is_answered_elsewhere),
         cmocka_unit_test(a_lane_is_free_when_its_replica_has_left),
+        cmocka_unit_test(a_node_starts_with_more_lanes),
+        cmocka_unit_test(more_lanes_end_at_any_commit_and_nothing_is_lost),
+        cmocka_unit_test(what_was_left_in_a_new_lane_does_not_count),
+        cmocka_unit_test(more_lanes_are_refused_with_what_to_do),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "storage/log.h"
+#include "storage/own_lanes.h"
 #include "tests/support/restore_world.h"
 
 static void start(struct restore_world *r, size_t node)
@@ -393,7 +394,7 @@ static void replicas_without_their_terms_are_replaced(void **state)
     be64_put(copy, ABA_A | 1ull << 63);
     for (size_t i = 0; i < 3; i++) {
         assert_true(node_world_leave(r.w, i, 20000));
-        struct mem_kv *disk = node_world_disk(r.w, i, node_lane_number(ABA_A, LANES));
+        struct mem_kv *disk = node_world_disk(r.w, i, own_lanes_spread(ABA_A, LANES));
         assert_true(mem_kv_flip_bit(disk, KV_META, span_of(key, sizeof key), 3));
         (void)mem_kv_flip_bit(disk, KV_LOG, span_of(copy, sizeof copy), 3);
     }
@@ -454,7 +455,7 @@ static void what_nobody_goes_on_with_is_given_up(void **state)
     lose_all(&r);
     text_in(restore_world_ask(&r, NULL), "operation", operation);
     node_world_advance(r.w, 3000);
-    struct mem_kv *disk = node_world_disk(r.w, 1, node_lane_number(ABA_A, LANES));
+    struct mem_kv *disk = node_world_disk(r.w, 1, own_lanes_spread(ABA_A, LANES));
     mem_kv_set_free_bytes(disk, STORE_FREE_SPACE_MIN_BYTES);
     node_check_refused(restore_world_give(&r, 1, 0), SG_REFUSED, "no room");
     mem_kv_set_free_bytes(disk, 1ull << 40);
