@@ -1,6 +1,7 @@
 """The program of level 1: the commit before levels, built from the history of this repository."""
 
 import fcntl
+import glob
 import os
 import shutil
 import subprocess
@@ -33,6 +34,10 @@ def _build():
     shutil.rmtree(source, ignore_errors=True)
     os.makedirs(source)
     _run("tar", "-x", "-C", source, input=_run("git", "-C", ROOT, "archive", COMMIT))
+    # It asks for a library that it never used, and that scripts/deps does not install.
+    _run("sed", "-i", "-E", "/^pkg_check_modules.CYAML/d; s/PkgConfig::CYAML//",
+         *glob.glob(os.path.join(source, "**", "*.cmake"), recursive=True),
+         *glob.glob(os.path.join(source, "**", "CMakeLists.txt"), recursive=True))
     launcher = _cached("CMAKE_C_COMPILER_LAUNCHER")
     _run("cmake", "-S", source, "-B", os.path.join(DIR, "bin"), "-G", "Ninja", "-DCMAKE_BUILD_TYPE=RelWithDebInfo",
          "-DSHARDGATE_FAULTS=ON", "-DSHARDGATE_TESTS=OFF", f"-DCMAKE_C_COMPILER_LAUNCHER={launcher}",
