@@ -34,6 +34,7 @@ uint64_t compare_state(const struct digest *digest, uint64_t set)
 static const struct state_at *state_of(const struct group *g, uint64_t index)
 {
     const struct state_at *s = &g->compare.states[index % STATES_KEPT];
+    s = s->index == index ? s : &g->compare.questioned;
     return index > 0 && s->index == index ? s : NULL;
 }
 
@@ -83,6 +84,7 @@ void compare_forget(struct group *g)
     for (size_t i = 0; i < STATES_KEPT; i++) {
         g->compare.states[i] = (struct state_at){0};
     }
+    g->compare.questioned = (struct state_at){0};
     g->compare.question.index = 0;
 }
 
@@ -179,6 +181,7 @@ static void ask_all(struct group *g)
         }
     }
     g->compare.asked = g->ran;
+    g->compare.questioned = s != NULL ? *s : g->compare.questioned;
 }
 
 void compare_look(struct group *g)
@@ -201,6 +204,19 @@ void compare_look(struct group *g)
         c->timer_at_ms = at_ms;
         loop_after(g->o.loop, &c->timer, at_ms - loop_now_ms(g->o.loop));
     }
+}
+
+bool compare_has_rows(struct group *g, uint64_t node)
+{
+    struct compare *c = &g->compare;
+    uint64_t at_ms = loop_now_ms(g->o.loop) + g->o.heartbeat_ms / 10;
+    renew(g);
+    bool has_rows = group_peer(g, node)->compared.same_index != 0;
+    if (!has_rows && (!c->timer.armed || at_ms < c->timer_at_ms)) {
+        c->timer_at_ms = at_ms;
+        loop_after(g->o.loop, &c->timer, at_ms - loop_now_ms(g->o.loop));
+    }
+    return has_rows;
 }
 
 void compare_timer_run(struct task *task)

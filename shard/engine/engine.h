@@ -97,6 +97,7 @@ struct compared {
 /* compare.c: are the rows of the replicas equal? */
 struct compare {
     struct state_at states[STATES_KEPT]; /* Own ones, each at its index modulo STATES_KEPT. */
+    struct state_at questioned;          /* And that of the last question, however many came since. */
     struct {
         uint64_t from, term, index; /* Index 0: none. */
     } question;                     /* To be answered when index is applied. */
@@ -408,6 +409,8 @@ void compare_forget(struct group *g);
 bool compare_receive(struct group *g, uint64_t from, const struct message_compare *m);
 /* Of a leader that applied something, or heard a peer: is there something to ask? */
 void compare_look(struct group *g);
+/* Of a leader: has this peer shown rows that are equal to its own, in this term? If not, it is asked soon. */
+bool compare_has_rows(struct group *g, uint64_t node);
 void compare_timer_run(struct task *task);
 /* The peer is getting our rows: how its own were is of no interest any more. */
 void compare_helped(struct group *g, struct peer *p);

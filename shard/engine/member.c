@@ -1,4 +1,5 @@
 /* Who replicates the group: one server at a time into it, up, down or out. */
+#include "proto/base/fault.h"
 #include "proto/base/mem.h"
 #include "shard/engine/engine.h"
 #include "shard/engine/guards.h"
@@ -185,7 +186,8 @@ static struct group_placing bring_in(struct group *g, uint64_t node)
     if (raft_match_index(&g->raft, node, &match) == 0 && match < g->last_index) {
         p.left = g->last_index - match;
     }
-    if (is_sound(g, node)) {
+    /* Its log may be level before it has said that it has no rows. */
+    if (is_sound(g, node) && (compare_has_rows(g, node) || FAULT_BUG("promoted-without-rows"))) {
         enum sg_err err = group_change(g, GROUP_PROMOTE, node);
         p.step = err == SG_OK || err == SG_BUSY ? p.step : GROUP_WAITS; /* SG_BUSY: it is behind. */
     }

@@ -5,6 +5,8 @@
 
 #include <cmocka.h>
 
+#include "proto/base/fault.h"
+#include "shard/engine/engine.h"
 #include "storage/kept.h"
 #include "storage/log.h"
 #include "tests/support/engine_cluster.h"
@@ -227,6 +229,40 @@ static void a_leader_is_moved_away(void **state)
     cluster_stop(c, leader);
     assert_true(cluster_settle(c, LIMIT_MS));
     end(c);
+}
+
+static bool is_no_wish_for_rows(void *arg, size_t from, size_t to, const struct message *m)
+{
+    (void)arg;
+    (void)from;
+    (void)to;
+    return m->kind != MESSAGE_COMPARE || m->compare.kind != COMPARE_ROWS_WANTED;
+}
+
+static bool votes_without_rows(void)
+{
+    static const uint64_t all[] = {1, 2, 3, 4};
+    size_t leader;
+    struct cluster *c = begin(4, 1, &leader);
+    cluster_set_filter(c, is_no_wish_for_rows, NULL);
+    group_rows_lost(cluster_group(c, 3), "it has none yet");
+    bool votes = (place(c, all, 4) >> GROUP_IS_PLACED & 1) != 0;
+    assert_true(cluster_status(c, 3).is_rebuilding);
+    cluster_set_filter(c, NULL, NULL);
+    assert_true((place(c, all, 4) >> GROUP_IS_PLACED & 1) != 0);
+    assert_true(votes || !cluster_status(c, 3).is_rebuilding);
+    end(c);
+    return votes;
+}
+
+/* Where nothing of the log is trimmed, a new replica has all of it long before it has rows. */
+static void a_replica_votes_when_it_has_rows(void **state)
+{
+    (void)state;
+    assert_false(votes_without_rows());
+    fault_set_bugs("promoted-without-rows");
+    assert_true(votes_without_rows());
+    fault_set_bugs("");
 }
 
 /* An even number of voters stands no more failures than one less. */
@@ -513,6 +549,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replica_moves),
         cmocka_unit_test(one_that_joined_starts_again),
+        cmocka_unit_test(a_replica_votes_when_it_has_rows),
         cmocka_unit_test(what_cannot_be_is_refused),
         cmocka_unit_test(only_who_has_caught_up_is_promoted),
         cmocka_unit_test(a_group_joins_once),
