@@ -669,6 +669,9 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define FLUSH_UNREAL_US 50 /* Faster than the disks that people have. */
 #define BACKUP_OLD_DAYS 7
 
+#define SUBMIT_TIMES_MS 2000       /* A shard's quantiles are of the submissions of so long, */
+#define SUBMIT_TIMES_IDLE_MS 10000 /* and are forgotten, with their memory, when it had none for so long. */
+
 #define DRILL_MS 5000 /* A test shard's leader is away for so long, unless somebody says otherwise. */
 #define DRILL_MAX_MS 60000
 #define DRILL_OLD_DAYS 90 /* Since somebody last saw a leader fail, on purpose. */

@@ -59,6 +59,9 @@ struct loop_ops {
     void (*post)(void *impl, struct task *task);
     /* Thread-safe: now, for measuring what something took. Not for decisions. */
     struct stamp (*stamp)(void *impl);
+    /* When the present turn began, in microseconds of the clock of stamp(). It reads no clock of its own, so it
+     * may measure each request. */
+    uint64_t (*turn_us)(void *impl);
     /* What the turns of this loop took: each from the first callback after the
      * loop woke to the last before it sleeps again. */
     struct meter *(*turns)(void *impl);
@@ -104,6 +107,10 @@ static inline void loop_post(struct loop *l, struct task *t)
 static inline struct stamp loop_stamp(struct loop *l)
 {
     return l->ops->stamp(l->impl);
+}
+static inline uint64_t loop_turn_us(struct loop *l)
+{
+    return l->ops->turn_us(l->impl);
 }
 static inline struct meter *loop_turns(struct loop *l)
 {

@@ -431,10 +431,16 @@ static const struct column versions[] = {
 };
 static const struct column groups[] = {{"SHARD", "group", CELL_TEXT}, {"WHY", "why", CELL_TEXT}};
 static const struct column top[] = {
-    {"SHARD", "routing_number", CELL_TEXT},        {"LEADER", "leader", CELL_TEXT},
-    {"PAYMENTS/S", "payments_per_s", CELL_NUMBER}, {"ENTRIES/S", "entries_per_s", CELL_NUMBER},
-    {"SHARE %", "share_percent", CELL_NUMBER},     {"PENDING", "pending", CELL_NUMBER},
-    {"QUEUED BYTES", "queue_bytes", CELL_NUMBER},
+    {"SHARD", "routing_number", CELL_TEXT},
+    {"LEADER", "leader", CELL_TEXT},
+    {"PAYMENTS/S", "payments_per_s", CELL_NUMBER},
+    {"ENTRIES/S", "entries_per_s", CELL_NUMBER},
+    {"SHARE %", "share_percent", CELL_NUMBER},
+    {"P50_US", "p50_us", CELL_NUMBER},
+    {"P99_US", "p99_us", CELL_NUMBER},
+    {"LAG", "lag", CELL_NUMBER},
+    {"PENDING", "pending", CELL_NUMBER},
+    {"QUEUED", "queue_bytes", CELL_NUMBER},
 };
 static const struct column moves[] = {
     {"SHARD", "routing_number", CELL_TEXT},

@@ -11,6 +11,7 @@
 
 #define SAMPLE_MS 2000     /* Between two looks, for rates. */
 #define GAIN_MIN_PERCENT 5 /* Of what a node has on average: less is not worth a move. */
+#define UNKNOWN_FIGURE (-1)
 
 struct led {
     const char *group; /* In the arena. */
@@ -18,7 +19,8 @@ struct led {
     uint32_t fit;      /* Nodes that could take over at once, a bit each by that place. */
     bool is_wanted;    /* Pinned or preferred: it stays. */
     uint64_t entries, accepted, pending, queue_bytes;
-    double rate, payments; /* A second. */
+    json_int_t p50_us, p99_us, lag; /* UNKNOWN_FIGURE: its leader does not say. */
+    double rate, payments;          /* A second. */
 };
 
 struct cluster {
@@ -36,6 +38,17 @@ static uint64_t number_of(const json_t *o, const char *key)
     return n > 0 ? (uint64_t)n : 0;
 }
 
+static json_int_t figure_of(const json_t *o, const char *key)
+{
+    const json_t *value = json_object_get(o, key);
+    return json_is_integer(value) ? json_integer_value(value) : UNKNOWN_FIGURE;
+}
+
+static json_t *figure_json(json_int_t figure)
+{
+    return figure == UNKNOWN_FIGURE ? json_null() : json_integer(figure);
+}
+
 static void take_group(struct cli *c, struct cluster *k, size_t node, const json_t *row)
 {
     struct led *l = &k->led[k->led_count];
@@ -50,7 +63,10 @@ static void take_group(struct cli *c, struct cluster *k, size_t node, const json
                       .entries = number_of(row, "commit_index"),
                       .accepted = number_of(row, "accepted"),
                       .pending = number_of(row, "pending"),
-                      .queue_bytes = number_of(row, "queue_bytes")};
+                      .queue_bytes = number_of(row, "queue_bytes"),
+                      .p50_us = figure_of(row, "p50_us"),
+                      .p99_us = figure_of(row, "p99_us"),
+                      .lag = figure_of(row, "lag")};
     for (size_t i = 0; i < k->names_count; i++) {
         l->fit |= leads_has(json_object_get(row, "replicas"), k->names[i]) ? 1u << i : 0;
     }
@@ -140,11 +156,13 @@ static json_t *top_json(struct cluster *k, uint64_t limit)
     for (size_t i = 0; i < k->led_count && i < limit; i++) {
         const struct led *l = &k->led[i];
         double whole = all[l->node];
-        json_t *row = json_pack("{s:s,s:s,s:I,s:I,s:I,s:I,s:I}", "routing_number", l->group, "leader",
-                                k->names[l->node], "payments_per_s", (json_int_t)(l->payments + 0.5),
-                                "entries_per_s", (json_int_t)(l->rate + 0.5), "share_percent",
-                                (json_int_t)(whole > 0 ? 100 * l->rate / whole + 0.5 : 0), "pending",
-                                (json_int_t)l->pending, "queue_bytes", (json_int_t)l->queue_bytes);
+        json_t *row =
+            json_pack("{s:s,s:s,s:I,s:I,s:I,s:I,s:I,s:o,s:o,s:o}", "routing_number", l->group, "leader",
+                      k->names[l->node], "payments_per_s", (json_int_t)(l->payments + 0.5), "entries_per_s",
+                      (json_int_t)(l->rate + 0.5), "share_percent",
+                      (json_int_t)(whole > 0 ? 100 * l->rate / whole + 0.5 : 0), "pending",
+                      (json_int_t)l->pending, "queue_bytes", (json_int_t)l->queue_bytes, "p50_us",
+                      figure_json(l->p50_us), "p99_us", figure_json(l->p99_us), "lag", figure_json(l->lag));
         CHECK(json_array_append_new(rows, row) == 0);
     }
     json_t *document = json_pack("{s:i,s:o}", "v", 1, "shards", rows);

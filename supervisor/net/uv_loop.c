@@ -248,6 +248,13 @@ static void turn_begin(struct uvloop *u)
     }
 }
 
+static uint64_t seam_turn_us(void *impl)
+{
+    struct uvloop *u = impl;
+    turn_begin(u);
+    return u->turn_began.clock_us;
+}
+
 static void turn_end(struct uvloop *u)
 {
     if (u->turn_began.clock_us != 0) {
@@ -380,6 +387,7 @@ static const struct loop_ops seam_ops = {
     .elsewhere = seam_elsewhere,
     .post = seam_post,
     .stamp = seam_stamp,
+    .turn_us = seam_turn_us,
     .turns = seam_turns,
 };
 

@@ -70,7 +70,8 @@ struct call {
         struct group_read read; /* A majority says that this node leads. */
         uint64_t number;
         uint64_t started_ms;
-        struct arena arena; /* Of the present try. */
+        uint64_t submitted_us; /* loop_turn_us() when submit went to the shard. */
+        struct arena arena;    /* Of the present try. */
         struct catalog_plan plan;
         size_t changes_done,
             changes_now; /* Of its changes: in the catalog by earlier commands, and on their way. */

@@ -459,6 +459,7 @@ static void slots_tick(struct lane *l, uint64_t now)
         bool stores_nothing = s->stage == SLOT_IS_AWAY || s->stage == SLOT_AWAITS;
         uint32_t own = s->shard != NULL ? shard_keyed(s->shard) : stores_nothing ? keyed : 0;
         keyed = own < keyed ? own : keyed;
+        lane_slot_times_tick(s, now);
         lane_slot_drill_tick(s);
         lane_slot_salvage(s);
         if (s->shard == NULL && !s->opening && s->reopen_ms != 0 && now >= s->reopen_ms) {

@@ -26,6 +26,7 @@
 
 struct lane;
 struct lane_loading;
+struct lane_times;
 
 #define LANE_GUESTS (AUDIT_GROUP + 1) /* No routing numbers. */
 
@@ -154,6 +155,7 @@ struct lane_slot {
         uint64_t index, at_ms;  /* The log ended there then (monotonic). */
         uint64_t level_ms;      /* It has all that there was then. */
     } standbys[STANDBYS_MAX];   /* Of a leader. */
+    struct lane_times *times;   /* Of its submissions; NULL: it had none of late. */
     struct transport transport; /* Of its replica: the lane's, except in a drill (lane_drill.c). */
     uint64_t silent_until_ms;   /* Monotonic; 0: there was none. */
     bool dies;                  /* And is freed when it is idle. */
@@ -332,6 +334,18 @@ void lane_slot_stir(struct lane_slot *s);
 void lane_stir_all(struct lane *l);
 /* Each second, behind all looks: those that need none are left out from now on. */
 void lane_rest(struct lane *l);
+
+/* --- How long submissions take (lane_times.c) --------------------------------------------------- */
+
+struct lane_quantiles {
+    bool is_known; /* false: there was no submission within SUBMIT_TIMES_IDLE_MS. */
+    uint64_t p50_us, p99_us;
+};
+/* This node has answered a submission as the leader. Allocates only for the first one of an idle shard. */
+void lane_slot_submitted(struct lane_slot *s, uint64_t took_us);
+void lane_slot_times_tick(struct lane_slot *s, uint64_t now_ms); /* Once a second. */
+/* Of the newest interval of SUBMIT_TIMES_MS that had submissions; until the first has ended, of that one. */
+struct lane_quantiles lane_slot_quantiles(const struct lane_slot *s);
 
 /* --- Drills (lane_drill.c) ------------------------------------------------------------------ */
 

@@ -110,6 +110,7 @@ void lane_release(struct lane *l)
         }
         bytes_release(&l->slots[i]->settings);
         mem_free(l->slots[i]->loading);
+        mem_free(l->slots[i]->times);
         mem_free(l->slots[i]);
     }
     mem_free(l->slots);

@@ -57,7 +57,7 @@ void lane_rest(struct lane *l)
     size_t left = 0;
     for (size_t i = 0; i < l->stirred_count; i++) {
         struct lane_slot *s = l->stirred[i];
-        s->is_stirred = !may_rest(s);
+        s->is_stirred = s->times != NULL || !may_rest(s);
         if (s->is_stirred) {
             l->stirred[left++] = s;
         }

@@ -240,6 +240,7 @@ static void fill_leading(struct shard_summary *out, const struct lane_slot *s, c
     out->fit = lane_fit(s->lane, &st->group, &out->voters);
     out->is_wanted = s->pinned != 0 || s->preferred != 0;
     out->queue_bytes = st->submit_queue_bytes;
+    out->submits = lane_slot_quantiles(s);
     (void)snprintf(out->stays, sizeof out->stays, "%s", s->stays);
 }
 

@@ -3,6 +3,7 @@
 #define SUPERVISOR_VERBS_SUMMARY_H
 
 #include "supervisor/node/call.h"
+#include "supervisor/node/lane.h"
 
 /* What waits for the next cut-off of one stream. */
 struct stream_summary {
@@ -39,10 +40,11 @@ struct shard_summary {
     bool is_wanted; /* It is pinned or preferred somewhere. */
     char stays
         [192]; /* Why it is led here still, though this node is drained; "": it is not, or will not be. */
-    uint64_t accepted_count;  /* Payments, ever. */
-    size_t queue_bytes;       /* Of those that wait to be proposed. */
-    uint64_t lag;             /* Entries that its replicas lack, at most; of those heard from. */
-    struct window_row window; /* The newest one, for metrics and with day; state 0: there is none. */
+    uint64_t accepted_count;       /* Payments, ever. */
+    size_t queue_bytes;            /* Of those that wait to be proposed. */
+    uint64_t lag;                  /* Entries that its replicas lack, at most; of those heard from. */
+    struct lane_quantiles submits; /* How long its submissions take here. */
+    struct window_row window;      /* The newest one, for metrics and with day; state 0: there is none. */
     /* For metrics only, of a leader. */
     int64_t oldest_ms; /* When the oldest pending payment was accepted; 0: none is pending. */
     struct stream_summary streams[STREAMS_MAX];
@@ -56,9 +58,6 @@ struct summary {
     struct shard_summary *shards; /* Ascending by routing number. */
     size_t shards_count;
 };
-
-struct lane;
-struct lane_slot;
 
 /* One shard's: what its lane knows, on that lane's loop; then what its rows know and the request asks for, anywhere. */
 void summary_fill_live(struct shard_summary *out, const struct lane *l, struct lane_slot *s);

@@ -260,6 +260,11 @@ static void leaders_done(struct call *c, const struct summary *s)
         view_add(row, "accepted", view_number(one->accepted_count));
         view_add(row, "pending", view_number(one->pending_count));
         view_add(row, "queue_bytes", view_number(one->queue_bytes));
+        view_add(row, "lag", view_number(one->lag));
+        if (one->submits.is_known) {
+            view_add(row, "p50_us", view_number(one->submits.p50_us));
+            view_add(row, "p99_us", view_number(one->submits.p99_us));
+        }
         view_append(list, row);
     }
     /* By its own copy of the catalog: as long as that does not say so it may still be given something. */

@@ -60,6 +60,8 @@ static void submit_done(struct shard_submit *submit, enum sg_err err, const stru
         call_retry(c, err, sg_err_text(err));
         return;
     }
+    lane_slot_submitted(lane_slot(c->lane, c->exec.number),
+                        loop_turn_us(c->lane->loop) - c->exec.submitted_us);
     r.results = (struct submit_result *)(uintptr_t)results;
     r.results_count = submit->transfers_count;
     refusals_count(c->node, results, r.results_count);
@@ -80,6 +82,8 @@ void verb_submit(struct call *c, struct lane_slot *s)
         .trace = is_traced ? span_of(trace, TRACE_SIZE) : SPAN_NONE,
         .done = submit_done,
     };
+    c->exec.number = s->group;
+    c->exec.submitted_us = loop_turn_us(c->lane->loop);
     if (c->request.transfers_count == 0) {
         call_fail(c, SG_INVALID, "the request holds no transfer");
         return;

@@ -91,6 +91,11 @@ static struct stamp loop_stamp_(void *impl)
     return (struct stamp){h->sim->now_us + h->store_ops, h->store_ops};
 }
 
+static uint64_t loop_turn_us_(void *impl)
+{
+    return ((struct sim_lane *)impl)->host->sim->now_us;
+}
+
 static struct meter *loop_turns_(void *impl)
 {
     return &((struct sim_lane *)impl)->turns;
@@ -271,6 +276,7 @@ static const struct loop_ops host_loop_ops = {
     .elsewhere = loop_elsewhere_,
     .post = loop_post_,
     .stamp = loop_stamp_,
+    .turn_us = loop_turn_us_,
     .turns = loop_turns_,
 };
 

@@ -223,6 +223,11 @@ void test_loop_charge(struct test_loop *t, uint64_t us)
     t->charged_us += us;
 }
 
+static uint64_t seam_turn_us(void *impl)
+{
+    return ((struct test_loop *)impl)->now_ms * 1000;
+}
+
 static struct meter *seam_turns(void *impl)
 {
     struct test_loop *t = impl;
@@ -239,6 +244,7 @@ static const struct loop_ops seam_ops = {
     .elsewhere = seam_elsewhere,
     .post = seam_post,
     .stamp = seam_stamp,
+    .turn_us = seam_turn_us,
     .turns = seam_turns,
 };
 

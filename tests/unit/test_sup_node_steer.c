@@ -448,6 +448,41 @@ static void who_is_slow_is_relieved_ever_less_often(void **state)
     node_world_free(w);
 }
 
+static void a_leader_tells_how_long_submissions_take(void **state)
+{
+    struct transfer t = node_world_transfer("slow", ABA_A);
+    const struct request pay = {
+        .kind = REQUEST_SUBMIT, .routing_number = {ABA_A}, .transfers = &t, .transfers_count = 1};
+    (void)state;
+    struct node_world *w = node_check_serving(1);
+    size_t leader = node_world_leader(w, ABA_A, 1);
+    const struct lane_slot *s = node_world_slot(w, leader, ABA_A);
+    assert_null(s->times);
+    node_check_ok(node_check_submit(w, leader, "quick", ABA_A));
+    for (size_t i = 0; i < 3; i++) {
+        node_world_hang_disk(w, i, true);
+    }
+    size_t call = node_world_send(w, leader, &pay);
+    node_world_advance(w, 300);
+    for (size_t i = 0; i < 3; i++) {
+        node_world_hang_disk(w, i, false);
+    }
+    node_world_advance(w, 2 * SUBMIT_TIMES_MS);
+    node_check_ok(node_world_answer(w, call));
+    struct lane_quantiles q = lane_slot_quantiles(s);
+    assert_in_range(q.p50_us, 1000, 20000);
+    assert_in_range(q.p99_us, 290000, 330000);
+    assert_true(
+        node_check_has(node_world_verb(w, leader, REQUEST_LEADERS, 0, NULL)->json, "\"lag\":0,\"p50_us\":"));
+    assert_null(node_world_slot(w, (leader + 1) % 3, ABA_A)->times);
+
+    /* Also a shard that has fallen asleep gives the memory back. */
+    node_world_advance(w, SUBMIT_TIMES_IDLE_MS);
+    assert_null(s->times);
+    assert_false(node_check_has(node_world_verb(w, leader, REQUEST_LEADERS, 0, NULL)->json, "p50_us"));
+    node_world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -465,6 +500,7 @@ int main(void)
         cmocka_unit_test(who_never_stays_is_not_brought_there_more_often),
         cmocka_unit_test(leaders_are_spread_after_a_restart),
         cmocka_unit_test(a_node_tells_whom_it_needs),
+        cmocka_unit_test(a_leader_tells_how_long_submissions_take),
         cmocka_unit_test(slow_is_who_is_slow_for_long),
         cmocka_unit_test(who_waits_for_his_disk_leads_no_more),
         cmocka_unit_test(who_is_slow_is_relieved_ever_less_often),
