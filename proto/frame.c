@@ -178,7 +178,7 @@ TABLE(hello, message_hello, .is_input = true, .is_valid = hello_is_valid);
 static const struct wire_field placing_fields[] = {
     {1, WIRE_U64, PLACING_AT(group), 0, ABA_MAX},   {2, WIRE_U64, PLACING_AT(version), 0, UINT64_MAX},
     {3, WIRE_U32, PLACING_AT(step), 0, UINT32_MAX}, {4, WIRE_U64, PLACING_AT(node), 0, NODES_MAX},
-    {5, WIRE_U64, PLACING_AT(left), 0, UINT64_MAX},
+    {5, WIRE_U64, PLACING_AT(left), 0, UINT64_MAX}, {6, WIRE_U64, PLACING_AT(left_bytes), 0, UINT64_MAX},
 };
 TABLE(placing, message_placing, .is_valid = NULL);
 

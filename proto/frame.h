@@ -152,10 +152,11 @@ struct clock_beat {
 /* How far a group is with the replicas that the catalog wants. */
 struct message_placing {
     uint64_t group;
-    uint64_t version; /* Of the catalog, from which on it wants these (supervisor/catalog/catalog.h). */
-    uint32_t step;    /* enum group_step (shard/engine/group.h) */
-    uint64_t node;    /* That the step is about; 0: none. */
-    uint64_t left;    /* Entries that this node still lacks. */
+    uint64_t version;    /* Of the catalog, from which on it wants these (supervisor/catalog/catalog.h). */
+    uint32_t step;       /* enum group_step (shard/engine/group.h) */
+    uint64_t node;       /* That the step is about; 0: none. */
+    uint64_t left;       /* Entries that this node still lacks, */
+    uint64_t left_bytes; /* and of a snapshot that is on its way to it. */
 };
 
 struct message_node_status {

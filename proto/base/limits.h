@@ -118,9 +118,11 @@
 #define INBOUND_QUEUE_MAX_BYTES (64u << 20) /* Received and not yet looked at; above it nothing is read. */
 #define INBOUND_TURN_BYTES (256u << 10)     /* Of them, looked at in one turn of a loop. */
 #define PLACING_CHANGES_MAX 128             /* Of the catalog by operations that go on, in one command. */
-#define PLACINGS_TOLD_MAX 256 /* Groups of whose replicas one heartbeat tells; the others follow. */
-#define OPERATIONS_MAX 256    /* In the catalog; ended ones make room for new ones. */
-#define RECONNECT_MIN_MS 50   /* Between nodes. */
+#define PLACINGS_TOLD_MAX 256     /* Groups of whose replicas one heartbeat tells; the others follow. */
+#define OPERATIONS_MAX 256        /* In the catalog; ended ones make room for new ones. */
+#define ESTIMATE_STALLED_MS 10000 /* Of an operation that has not moved for so long no time left is told, */
+#define ESTIMATE_MAX_MS (30 * 86400000ull) /* and never a longer one than this. */
+#define RECONNECT_MIN_MS 50                /* Between nodes. */
 #define RECONNECT_MAX_MS 500
 
 /* --- Store -------------------------------------------------------------- */

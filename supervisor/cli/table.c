@@ -41,6 +41,19 @@ static void money(json_int_t cents, struct bytes *out)
     bytes_printf(out, "%s%" PRIu64 ".%02" PRIu64, cents < 0 ? "-" : "", n / 100, n % 100);
 }
 
+/* Rounded up: what is not over has a second left. */
+static void duration(json_int_t ms, struct bytes *out)
+{
+    uint64_t s = ms > 0 ? ((uint64_t)ms + 999) / 1000 : 0;
+    if (s < 60) {
+        bytes_printf(out, "%" PRIu64 "s", s);
+    } else if (s < 3600) {
+        bytes_printf(out, "%" PRIu64 "m%02" PRIu64 "s", s / 60, s % 60);
+    } else {
+        bytes_printf(out, "%" PRIu64 "h%02" PRIu64 "m", s / 3600, s / 60 % 60);
+    }
+}
+
 static bool number_at(const char *text, size_t n, int *out)
 {
     *out = 0;
@@ -141,6 +154,8 @@ void table_cell(const json_t *value, enum cell_kind kind, struct bytes *out)
         table_clean(span_of(json_string_value(value), json_string_length(value)), out);
     } else if (json_is_integer(value) && kind == CELL_CENTS) {
         money(json_integer_value(value), out);
+    } else if (json_is_integer(value) && kind == CELL_DURATION) {
+        duration(json_integer_value(value), out);
     } else if (json_is_boolean(value)) {
         bytes_printf(out, "%s", json_is_true(value) ? "yes" : "no");
     } else {
@@ -204,7 +219,7 @@ static size_t width_of(const struct column *c, const json_t *rows, struct bytes 
 
 static bool is_right(const struct column *c)
 {
-    return c->kind == CELL_NUMBER || c->kind == CELL_CENTS;
+    return c->kind == CELL_NUMBER || c->kind == CELL_CENTS || c->kind == CELL_DURATION;
 }
 
 #define COLUMNS_COUNT 32

@@ -12,8 +12,8 @@
 /* NUMBER and CENTS stand to the right. CENTS is money, printed in dollars. TIME
  * is RFC 3339 in UTC, printed in the local zone. ID is a transfer's: one that is
  * longer than ids may be, since it was never accepted, is cut and ends with "...". LIST is
- * an array of texts. */
-enum cell_kind { CELL_TEXT, CELL_ID, CELL_NUMBER, CELL_CENTS, CELL_TIME, CELL_LIST };
+ * an array of texts. DURATION is milliseconds, printed as 40s, 3m20s or 2h05m, to the right. */
+enum cell_kind { CELL_TEXT, CELL_ID, CELL_NUMBER, CELL_CENTS, CELL_TIME, CELL_LIST, CELL_DURATION };
 
 struct column {
     const char *head;

@@ -44,6 +44,20 @@ static void show(const struct cli *c, const json_t *o)
     bytes_release(&line);
 }
 
+static void tell_progress(const struct cli *c, const char *operation, const json_t *o)
+{
+    const json_t *left_ms = json_object_get(o, "time_left_ms");
+    struct bytes left = BYTES_NONE;
+    if (json_is_integer(left_ms)) {
+        bytes_printf(&left, "; about ");
+        table_cell(left_ms, CELL_DURATION, &left);
+        bytes_printf(&left, " left");
+    }
+    bytes_append(&left, "", 1);
+    (void)cli_fail(c, CLI_DONE, "%s: %s%s", operation, text_of(o, "progress"), (const char *)left.p);
+    bytes_release(&left);
+}
+
 /* On stderr, each word of its progress once. It takes the time that it takes, unless --timeout says
  * otherwise: then it goes on without us. */
 static enum cli_exit wait(struct cli *c, const char *operation, struct aba shard, const char *wanted)
@@ -68,7 +82,7 @@ static enum cli_exit wait(struct cli *c, const char *operation, struct aba shard
         }
         if (strcmp(told, text_of(o, "progress")) != 0) {
             (void)snprintf(told, sizeof told, "%s", text_of(o, "progress"));
-            (void)cli_fail(c, CLI_DONE, "%s: %s", operation, told);
+            tell_progress(c, operation, o);
         }
         json_decref(o);
         if (cli_left_ms(c) <= ROUND_MS || !cli_wait(ROUND_MS)) {

@@ -150,6 +150,8 @@ struct lane_slot {
     uint64_t invited_version;     /* by this place.version. */
     bool is_inviting;
     struct message_placing placing; /* As last told. */
+    uint64_t
+        snapshot_left_bytes; /* Of the one on its way to placing.node, behind the last chunk that left. */
     struct standby_mark {
         uint64_t node;
         uint64_t index, at_ms;  /* The log ended there then (monotonic). */
@@ -284,6 +286,8 @@ void lane_order(struct shard_order *order);
 void lane_slot_placed(struct lane_slot *s, const struct shard_order *order);
 /* It counts in the lane's figures while it is here. */
 void lane_slot_stage(struct lane_slot *s, enum slot_stage stage);
+/* Its group sends this to a node: so far that one's replica has come. */
+void lane_slot_chunk_leaves(struct lane_slot *s, uint64_t node, const struct message_snapshot_chunk *chunk);
 /* A leader says that the replica of this group may begin. */
 void lane_joined(struct lane *l, uint64_t from, const struct message *m);
 /* Towards what the catalog wants: each second of all groups, and in between of those that an operation waits

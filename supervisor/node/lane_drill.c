@@ -15,6 +15,9 @@ bool lane_slot_is_silent(const struct lane_slot *s)
 static void seam_send(void *impl, uint64_t node, const struct message *m)
 {
     struct lane_slot *s = impl;
+    if (m->kind == MESSAGE_SNAPSHOT_CHUNK) {
+        lane_slot_chunk_leaves(s, node, &m->snapshot_chunk);
+    }
     if (!lane_slot_is_silent(s)) {
         transport_send(&s->lane->transport, node, m);
     }

@@ -242,6 +242,15 @@ static void call_in(struct lane_slot *s, uint32_t silent)
     s->is_inviting = group_read(shard_group(s->shard), &s->invitation) == SG_OK;
 }
 
+/* The entries that a node lacks stay as many as they are until all of a snapshot is there: of most of a large move only the
+ * bytes tell. */
+void lane_slot_chunk_leaves(struct lane_slot *s, uint64_t node, const struct message_snapshot_chunk *chunk)
+{
+    if (node == s->placing.node) {
+        s->snapshot_left_bytes = chunk->total_size - chunk->offset - chunk->data.n;
+    }
+}
+
 static void lead(struct lane_slot *s, bool is_second)
 {
     const struct catalog_place *wanted = &s->place;
@@ -258,6 +267,10 @@ static void lead(struct lane_slot *s, bool is_second)
         group_place(shard_group(s->shard), &wish, !shard_is_near_cutoff(s->shard, why, sizeof why));
     struct message_placing now = {
         .group = s->group, .version = wanted->version, .step = p.step, .node = p.node, .left = p.left};
+    if (p.step != GROUP_CATCHES_UP || p.node != s->placing.node) {
+        s->snapshot_left_bytes = 0;
+    }
+    now.left_bytes = s->snapshot_left_bytes;
     s->is_placed = p.step == GROUP_IS_PLACED;
     if (is_second && p.silent != 0) {
         call_in(s, p.silent);

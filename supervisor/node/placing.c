@@ -130,6 +130,7 @@ void placing_hear(struct node *n, uint64_t from, const struct message_node_statu
 void placing_free(struct node *n)
 {
     bytes_release(&n->placing.notes);
+    bytes_release(&n->placing.paces);
 }
 
 bool placing_learn(struct node *n)
@@ -281,6 +282,7 @@ static void count(const struct node *n, const struct operation_settings *o, stru
             out->total++;
             out->done += is_placed(n, s->settings.routing_number.n, place.version);
             out->left += note != NULL ? note->is.left : 0;
+            out->left_bytes += note != NULL ? note->is.left_bytes : 0;
         }
     }
     if (operation_is_of_node(o->kind)) {
@@ -395,6 +397,7 @@ void placing_tick(struct node *n)
     catalog_place_shared(n->model, &shared);
     place_guest(n, 0, n->catalog_ready, &shared);
     place_guest(n, AUDIT_GROUP, n->audit.is_ready, &shared);
+    placing_measure(n);
     if (n->catalog_ready && !n->catalog_registering) {
         operations_tick(n);
     }
@@ -414,8 +417,15 @@ static void tell_step(const struct node *n, const struct message_placing *p, cha
         (void)snprintf(text, size, "%s has not begun its replica yet: is it up?", name);
         return;
     case GROUP_CATCHES_UP:
-        (void)snprintf(text, size, "%s gets the rows, and entries: it lacks %llu", name,
-                       (unsigned long long)p->left);
+        if (p->left_bytes > 0) {
+            (void)snprintf(text, size, "%s gets the rows: it lacks %llu KiB", name,
+                           (unsigned long long)(p->left_bytes + 1023) / 1024);
+        } else if (p->left > 0) {
+            (void)snprintf(text, size, "%s gets the rows, and entries: it lacks %llu", name,
+                           (unsigned long long)p->left);
+        } else {
+            (void)snprintf(text, size, "%s lacks no entry, and votes once it has written the rows", name);
+        }
         return;
     case GROUP_HANDS_OVER:
         (void)snprintf(text, size, "%s hands leadership over", name);
@@ -452,7 +462,12 @@ static void look_at_node(const struct node *n, const struct operation_settings *
     size_t held = catalog_held_count(n->model, which);
 
     (void)span_cstr(which, name, sizeof name);
+    /* What follows for a node without a data directory waits until a person starts it. */
+    out->unit = is_gone && o->kind != OPERATION_LEAVE ? ESTIMATE_NOTHING : ESTIMATE_GROUPS;
+    out->units_left = out->total - out->done;
     if (o->kind == OPERATION_LEAVE && held > 0) {
+        out->unit = ESTIMATE_REPLICAS;
+        out->units_left = held;
         (void)snprintf(out->text, sizeof out->text, "%zu replicas are on %s still, and go to other nodes",
                        held, name);
     } else if (o->kind == OPERATION_LEAVE) {
@@ -479,6 +494,7 @@ void placing_look(const struct node *n, const struct operation_settings *o, stru
     if (!operation_is_open(o)) {
         out->done = out->total;
         out->left = 0;
+        out->left_bytes = 0;
         return;
     }
     if (o->kind == OPERATION_RESTORE) {
@@ -495,6 +511,10 @@ void placing_look(const struct node *n, const struct operation_settings *o, stru
             (void)snprintf(out->text, sizeof out->text, "nothing has been heard of the shard's leader yet");
         } else {
             tell_step(n, &note->is, out->text, sizeof out->text);
+            out->unit = out->left_bytes > 0 ? ESTIMATE_BYTES
+                        : out->left > 0     ? ESTIMATE_ENTRIES
+                                            : ESTIMATE_NOTHING;
+            out->units_left = out->left_bytes > 0 ? out->left_bytes : out->left;
         }
         return;
     }

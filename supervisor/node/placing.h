@@ -10,6 +10,7 @@
 #include "proto/operation.h"
 #include "shard/engine/group.h"
 #include "storage/writer.h"
+#include "supervisor/node/estimate.h"
 #include "supervisor/node/lane.h"
 
 struct node;
@@ -30,6 +31,8 @@ struct placing {
     struct bytes
         notes;   /* struct placing_note (placing.c) of each group, ascending; while an operation is open. */
     size_t told; /* Notes up to this one were in the last heartbeat. */
+    struct bytes
+        paces; /* struct operation_pace (placing_pace.c) of each open operation, while this node leads the catalog. */
     struct placing_guest guests[LANE_GUESTS];
 };
 
@@ -51,10 +54,20 @@ void placing_joined(struct node *n, uint64_t from, const struct message *m);
 
 /* For people: how far is it? */
 struct placing_progress {
-    size_t done, total; /* Groups. */
-    uint64_t left;      /* Entries that a node still lacks, as far as known. */
-    char text[256];     /* What is done now, or what it waits for. */
+    size_t done, total;      /* Groups. */
+    uint64_t left;           /* Entries that a node still lacks, as far as known. */
+    uint64_t left_bytes;     /* The same of snapshots that are on their way. */
+    enum estimate_unit unit; /* What its present step counts down; nothing where it waits, as for a person. */
+    uint64_t units_left;
+    char text[256]; /* What is done now, or what it waits for. */
 };
 void placing_look(const struct node *n, const struct operation_settings *o, struct placing_progress *out);
+
+/* --- How fast they go (placing_pace.c) --- */
+
+/* Each heartbeat: the catalog's leader notes how far each open operation is; others forget it. */
+void placing_measure(struct node *n);
+/* Of the operation's present step, at the pace that this node has seen of it. false: not known. */
+MUST_USE bool placing_time_left(const struct node *n, const struct operation_settings *o, uint64_t *out_ms);
 
 #endif

@@ -20,15 +20,18 @@ static json_t *operation_json(const struct node *n, const struct operation_setti
 {
     struct placing_progress p;
     char aba[ABA_TEXT_SIZE];
+    uint64_t left_ms;
 
     placing_look(n, o, &p);
-    return json_pack("{s:o,s:s,s:o,s:o,s:o,s:s,s:o,s:o,s:I,s:I,s:I,s:s,s:o,s:o}", "operation",
+    json_t *time_left = placing_time_left(n, o, &left_ms) ? view_number(left_ms) : json_null();
+    return json_pack("{s:o,s:s,s:o,s:o,s:o,s:s,s:o,s:o,s:I,s:I,s:I,s:I,s:o,s:s,s:o,s:o}", "operation",
                      view_text(o->name), "kind", operation_kind_name(o->kind), "routing_number",
                      o->routing_number.n == 0 ? json_null() : json_string(aba_text(o->routing_number, aba)),
                      "from", name_json(o->from), "to", name_json(o->to), "state",
                      operation_state_name(o->state), "since", view_time(o->made_ms), "ended",
                      view_time(o->ended_ms), "groups", (json_int_t)p.total, "groups_done", (json_int_t)p.done,
-                     "entries_left", (json_int_t)p.left, "progress", p.text, "by", name_json(o->by), "reason",
+                     "entries_left", (json_int_t)p.left, "bytes_left", (json_int_t)p.left_bytes,
+                     "time_left_ms", time_left, "progress", p.text, "by", name_json(o->by), "reason",
                      name_json(o->reason));
 }
 
