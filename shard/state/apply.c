@@ -83,18 +83,15 @@ static enum sg_err refuse_level(struct apply *a)
                         a->command->level, state_level(&a->counters));
 }
 
-/* The first thing that a new leader does tells who it is. Of the shard's first leader nothing is told. */
+/* The first thing that a new leader does tells who it is. */
 static enum sg_err note_leader(struct apply *a)
 {
-    uint64_t before = a->counters.term;
-    if (a->command->level < LEVEL_STEERING || a->term == before) {
+    if (a->command->level < LEVEL_STEERING || a->term == a->counters.term) {
         return SG_OK;
     }
     a->counters.term = a->term;
-    return before == 0
-               ? SG_OK
-               : apply_event(a, "leader.changed", a->command->node,
-                             EVENT_FIELDS(event_span("by", a->command->node), event_number("term", a->term)));
+    return apply_event(a, "leader.changed", a->command->node,
+                       EVENT_FIELDS(event_span("by", a->command->node), event_number("term", a->term)));
 }
 
 enum sg_err apply_settle(struct apply *a, const struct counters_row *before)

@@ -243,7 +243,7 @@ static void test_a_leader_dies_before_it_is_noted(void **state)
     (void)world_elect(w);
     world_run(w, MINUTE_MS);
     must_have_all(w, &o.programs[0]);
-    assert_in_range(o.programs[0].repeated_count, 5, 5 * 5 + 5);
+    assert_in_range(o.programs[0].repeated_count, 5, 5 * 6 + 5);
     end(w, &o);
 }
 

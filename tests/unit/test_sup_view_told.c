@@ -41,11 +41,11 @@ static void a_webhook_is_behind_with_what_it_wants(void **state)
     settings->hooks = hooks;
     settings->hooks_count = 2;
     state_rig_settings(&s.rig, settings, SG_OK);
-    assert_webhook(&s, 0, "behind", 1); /* That the settings name it. */
+    assert_webhook(&s, 0, "behind", 2); /* That the settings name it, and who leads. */
     assert_webhook(&s, 1, "level", 0);
     struct command c = view_rig_file_command(COMMAND_CLAIM, 1, 0, "");
     (void)view_rig_apply(&s, &c);
-    assert_webhook(&s, 0, "behind", 2);
+    assert_webhook(&s, 0, "behind", 3);
     assert_webhook(&s, 1, "behind", 1);
     view_rig_begin(&s);
     view_rig_close(&s);
