@@ -85,6 +85,7 @@ paths:
         "201": {$ref: "#/components/responses/Submitted"}
         "207": {$ref: "#/components/responses/Submitted"}
         "409": {$ref: "#/components/responses/Problem"}
+        "410": {$ref: "#/components/responses/Problem"}
         "422": {$ref: "#/components/responses/Problem"}
         "default": {$ref: "#/components/responses/Problem"}
   /v1/transfers/{aba}:

@@ -1,5 +1,7 @@
 #include "proto/client.h"
 
+#include <string.h>
+
 #include "proto/command_wire.h"
 #include "proto/transfer_wire.h"
 #include "client.pb-c.h"
@@ -19,6 +21,12 @@ const char *request_kind_name(enum request_kind kind)
 uint32_t request_kind_level(enum request_kind kind)
 {
     return kind > REQUEST_HASH ? 2 : LEVEL_MIN; /* Numbers are given once, in order. */
+}
+
+bool reason_begins(struct span reason, const char *with)
+{
+    size_t n = strlen(with);
+    return reason.n > n && memcmp(reason.p, with, n) == 0;
 }
 
 const char *outcome_name(enum outcome outcome)

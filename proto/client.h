@@ -172,6 +172,9 @@ const char *outcome_name(enum outcome outcome); /* "accepted" ... */
 
 /* How the reason begins of one that has the id of another: programs tell it from other refusals by that. */
 #define REASON_ID_USED "id used "
+/* The same of an id whose payment was accepted, and removed after its retention. It must not get another id. */
+#define REASON_TOO_OLD "too old: "
+bool reason_begins(struct span reason, const char *with);
 
 struct submit_result {
     struct span id;

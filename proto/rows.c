@@ -56,9 +56,7 @@ static const struct wire_field fold_fields[] = {
     {2, WIRE_U64, FOLD_AT(seq), 0, UINT64_MAX},
     {3, WIRE_U64, FOLD_AT(index), 1, UINT64_MAX},
     {4, WIRE_FIXED, FOLD_AT(content), 0, DIGEST_SIZE},
-    {5, WIRE_I64, FOLD_AT(removed_ms), 0, INT64_MAX},
-    {6, WIRE_ENUM, FOLD_AT(state), 0, TRANSFER_STATES - 1},
-    {7, WIRE_U64, FOLD_AT(file), 0, UINT64_MAX},
+    {5, WIRE_I64, FOLD_AT(ahead_ms), 0, INT64_MAX},
 };
 
 #define WINDOW_AT(member) offsetof(struct window_row, member)
@@ -332,7 +330,7 @@ static bool draft_is_valid(const void *in)
 /* The highest field that each level has. */
 static const uint8_t transfer_last[] = {0, 10, 60};
 static const uint8_t former_last[] = {0, 1, 6};
-static const uint8_t fold_last[] = {0, 4, 7};
+static const uint8_t fold_last[] = {0, 4, 5};
 static const uint8_t window_last[] = {0, 19, 20};
 static const uint8_t file_last[] = {0, 16, 62};
 static const uint8_t counters_last[] = {0, 18, 93};

@@ -84,13 +84,11 @@ struct block_row {
     size_t receivers_count; /* count, or 0: no rule asked for any. */
 };
 
-struct fold_row { /* Keyed by transfer id: the answer given for ever. */
-    uint64_t seq; /* 0: it was cancelled before it came, and never does; removed_ms says when. */
+struct fold_row { /* Keyed by transfer id: its answer, until the transfer is removed after its retention. */
+    uint64_t seq; /* 0: it was cancelled before it came, and never does. */
     uint64_t index;
-    struct digest content;     /* Of the transfer's encoding. Zeros, since LEVEL_BLOCKS: as its row has it. */
-    int64_t removed_ms;        /* When the transfer's row was removed, after its retention; 0: it is there. */
-    enum transfer_state state; /* What it said then: SEALED, paid; CANCELLED. */
-    uint64_t file;             /* And in which file; 0: none. */
+    struct digest content; /* Of the transfer's encoding. Zeros, since LEVEL_BLOCKS: as its row has it. */
+    int64_t ahead_ms;      /* With seq 0: when that was. */
 };
 
 enum window_state { WINDOW_CLOSED = 1, WINDOW_SEALED, WINDOW_MISSED, WINDOW_STATES };

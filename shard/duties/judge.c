@@ -14,7 +14,7 @@ static bool may_have_answer(struct submitter *q, const struct transfer *t)
     struct duty_read r;
     struct arena a = ARENA_INIT;
     struct transfer_row row;
-    struct fold_row fold;
+    struct removed_transfer removed;
     if (t->cipher.n > 0 || !transfer_is_bounded(t)) {
         return false;
     }
@@ -23,7 +23,7 @@ static bool may_have_answer(struct submitter *q, const struct transfer *t)
         return true;
     }
     bool is_new = state_transfer_by_id(&r.rows, t->id, &a, &row) == SG_NOTFOUND &&
-                  state_transfer_removed(&r.rows, t->id, &fold) == SG_NOTFOUND;
+                  state_transfer_removed(&r.rows, t->id, &removed) == SG_NOTFOUND;
     duty_read_end(&r);
     arena_release(&a);
     return !is_new;

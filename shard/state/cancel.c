@@ -108,8 +108,7 @@ static enum sg_err judge_pending(struct apply *a, struct transfer_row *row)
 static enum sg_err cancel_ahead(struct apply *a)
 {
     const struct command *c = a->command;
-    const struct fold_row fold = {
-        .index = a->index, .removed_ms = c->time_ms > 0 ? c->time_ms : 1, .state = TRANSFER_CANCELLED};
+    const struct fold_row fold = {.index = a->index, .ahead_ms = c->time_ms > 0 ? c->time_ms : 1};
     struct span reason = apply_text(a, c->cancel.reason, REASON_SIZE_MAX);
     enum sg_err err = store_put_fold(a->rows, c->cancel.id, &fold);
     return err == SG_OK ? apply_event(a, "transfer.cancelled", c->cancel.id,
@@ -119,11 +118,11 @@ static enum sg_err cancel_ahead(struct apply *a)
 
 static enum sg_err refuse_unknown(struct apply *a, struct span id)
 {
-    struct fold_row fold;
+    struct removed_transfer was;
     const struct command *c = a->command;
     bool is_wanted = c->kind == COMMAND_CANCEL || c->screen.verdict == SCREEN_REFUSE;
     bool is_ahead = c->kind == COMMAND_CANCEL && c->cancel.ahead && c->level >= LEVEL_CANCEL_AHEAD;
-    enum sg_err err = state_transfer_removed(a->rows, id, &fold);
+    enum sg_err err = state_transfer_removed(a->rows, id, &was);
     if (err == SG_NOTFOUND && is_ahead && ach_intake_is_first(id)) {
         return cancel_ahead(a);
     }
@@ -133,19 +132,19 @@ static enum sg_err refuse_unknown(struct apply *a, struct span id)
     if (err != SG_OK) {
         return err;
     }
-    if (fold.seq == 0) {
+    if (was.ahead_ms != 0) {
         return is_wanted ? apply_same(a, "cancelled already, before it came")
                          : apply_refuse(a, SG_CONFLICT, "too late: it was cancelled before it came");
     }
-    if (fold.state == TRANSFER_CANCELLED && is_wanted) {
+    if (was.state == TRANSFER_CANCELLED && is_wanted) {
         return apply_same(a, "cancelled already, and removed after its retention");
     }
-    if (fold.state == TRANSFER_CANCELLED) {
+    if (was.state == TRANSFER_CANCELLED) {
         return apply_refuse(a, SG_CONFLICT, "too late: it was cancelled, and removed after its retention");
     }
-    a->result.file = fold.file;
+    a->result.file = was.file;
     return apply_refuse(a, SG_CONFLICT, "too late: it was in file %llu, and removed after its retention",
-                        (unsigned long long)fold.file);
+                        (unsigned long long)was.file);
 }
 
 /* A file of payments is known by its first one: it takes no more of them when that is cancelled, and goes on when that

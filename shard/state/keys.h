@@ -5,7 +5,7 @@
  *   0x01   -                          counters_row: everything that counts
  *   0x02   version(8)                 settings_encode()
  *   0x03   seq(8)                     transfer_row
- *   0x04   transfer id                fold_row: the answer given for ever (I-5)
+ *   0x04   transfer id                fold_row: its answer, as long as the transfer is there (I-5)
  *   0x05   seq(8)                     empty: the transfer is pending; or index(8) of a SEAL: and stays so until
  *                                     that one's steps are done
  *   0x06   day(4) name                window_row
@@ -35,6 +35,7 @@
  *   0x1b   file(8)                    index(8) of the entry that abandoned it: its members are cancelled, though
  *                                     their rows say that they are in it
  *   0x1c   name                       hook_row: how far a receiver of events is
+ *   0x1d   tag(16) of a transfer id  cancelled(1) file(8): it was removed after its retention; for ever (tag.h)
  *   0x28   stream                     count(8) debit(8) credit(8): what was accepted for it and is pending
  *   0x30   number(8)                  inbound_row: a file that came from the bank
  *   0x31   number(8) bytes before(8)  a piece of it: key(4), 0: in clear, and the bytes (inbound.h)
@@ -89,6 +90,7 @@ enum state_table {
     TABLE_RECEIVERS,
     TABLE_ABANDONED,
     TABLE_HOOKS,
+    TABLE_TAGS,
     TABLE_WAITING = 0x28,
     TABLE_INBOUND = 0x30,
     TABLE_INBOUND_PIECES,

@@ -152,7 +152,7 @@ enum sg_err state_transfer_by_id(struct rows *r, struct span id, struct arena *a
 {
     struct fold_row fold;
     enum sg_err err = store_get_fold(r, id, &fold);
-    if (err != SG_OK || fold.removed_ms != 0) {
+    if (err != SG_OK || fold.seq == 0) {
         return err == SG_OK ? SG_NOTFOUND : err;
     }
     struct state_key key = key_number(TABLE_TRANSFERS, fold.seq);

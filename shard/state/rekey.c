@@ -149,36 +149,6 @@ enum sg_err apply_rekey(struct apply *a)
 
 /* --- At the leader ------------------------------------------------------------------ */
 
-/* Of one that was removed only the digest is left, under the key that it had: is it that of this
- * transfer, under any key that is here, or in clear? */
-static enum sg_err known_of_removed(struct rows *r, const struct transfer *t, const struct fold_row *fold,
-                                    struct digest *content)
-{
-    struct arena a = ARENA_INIT;
-    struct bytes encoded = BYTES_NONE;
-    struct counters_row c;
-    bool is_known = false;
-    enum sg_err err = store_get_counters(r, &c);
-    for (uint32_t key = 0; err == SG_OK && !is_known && key <= c.key; key++) {
-        struct transfer then = *t;
-        if (key != 0 && !keyring_has(r->keys, key)) {
-            continue; /* Retired, or not here. */
-        }
-        if (key != 0) {
-            transfer_encrypt(&then, r->keys, key, &a);
-        }
-        bytes_clear(&encoded);
-        transfer_encode(&then, &encoded);
-        struct digest d = digest_of(span_bytes(&encoded));
-        is_known = span_eq(span_of(d.b, DIGEST_SIZE), span_of(fold->content.b, DIGEST_SIZE));
-        arena_reset(&a);
-    }
-    *content = fold->content;
-    bytes_release(&encoded);
-    arena_release(&a);
-    return err == SG_OK && !is_known ? SG_NOTFOUND : err;
-}
-
 enum sg_err state_known(struct rows *r, const struct transfer *t, struct digest *content)
 {
     struct arena a = ARENA_INIT;
@@ -189,8 +159,8 @@ enum sg_err state_known(struct rows *r, const struct transfer *t, struct digest 
     struct transfer first;
     struct state_key key = key_text(TABLE_FOLDS, t->id);
     enum sg_err err = store_get_fold(r, t->id, &fold);
-    if (err == SG_OK && fold.removed_ms != 0) {
-        return known_of_removed(r, t, &fold, content);
+    if (err == SG_OK && fold.seq == 0) {
+        return SG_NOTFOUND; /* Cancelled before it came: there is no content. */
     }
     if (err == SG_OK) {
         err = store_must(r, &key, store_get_transfer(r, fold.seq, &a, &row));

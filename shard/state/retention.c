@@ -12,8 +12,8 @@
  * of how far they are: it is what stands first in its table, under the number of a file that
  * was removed. Then old events go, and with the event of its cancel a transfer that was in no file.
  *
- * These stay for ever, because they keep money from going twice: the row of each id (I-5; it
- * then says itself what became of the payment), the names of files, windows and modifiers.
+ * These stay for ever, because they keep money from going twice: a tag of each id (I-5, tag.h),
+ * the names of files, windows and modifiers.
  *
  * And, unless the settings say otherwise, nothing goes that no archive outside has. Who made an archive says up
  * to which numbers (an EXPIRE without a count). What it has had ended; what follows all the same, as a late return, is an event
@@ -27,6 +27,7 @@
 #include "shard/state/receiver.h"
 #include "shard/state/requeue.h"
 #include "shard/state/returns.h"
+#include "shard/state/tag.h"
 
 #define PIECE_COST 16 /* A piece of an encrypted file is as large as so many other rows, and more. */
 
@@ -199,7 +200,7 @@ static int64_t time_of(const struct apply *a)
     return a->command->time_ms > 0 ? a->command->time_ms : 1;
 }
 
-/* Its id keeps the answer, and says from now on itself what the row has said. */
+/* The row of its id goes with it, and a tag takes that one's place. */
 static enum sg_err remove_transfer(struct expiry *x, uint64_t seq, struct arena *scratch)
 {
     struct apply *a = x->a;
@@ -217,12 +218,6 @@ static enum sg_err remove_transfer(struct expiry *x, uint64_t seq, struct arena 
     if (err != SG_OK || fold.seq != seq || transfer_waits(row.state)) {
         return err != SG_OK ? err : store_corrupt(a->rows, &id, "not the id of a transfer that has ended");
     }
-    if (digest_is_none(&fold.content)) {
-        fold.content = digest_of(row.encoded);
-    }
-    fold.removed_ms = time_of(a);
-    fold.state = row.state;
-    fold.file = row.file;
     counters_remove(&a->counters, row.state, t.side, t.amount);
     if (row.returned != 0) {
         bool was_shut;
@@ -232,7 +227,8 @@ static enum sg_err remove_transfer(struct expiry *x, uint64_t seq, struct arena 
     if (err != SG_OK) {
         return err;
     }
-    err = FAULT_BUG("fold-expires") ? store_unmark(a->rows, id) : store_put_fold(a->rows, t.id, &fold);
+    err = FAULT_BUG("fold-expires") ? SG_OK : tag_put(a->rows, t.id, &row);
+    err = err == SG_OK ? store_unmark(a->rows, id) : err;
     spend(x, 1);
     return err == SG_OK ? store_remove_transfer(a->rows, seq, &a->scratch) : err;
 }
@@ -334,10 +330,10 @@ static enum sg_err remove_cancelled(struct expiry *x, struct span id, struct are
     struct rows *r = x->a->rows;
     struct state_key key = key_text(TABLE_FOLDS, id);
     struct transfer_row row;
-    struct fold_row fold;
+    struct removed_transfer removed;
     enum sg_err err = state_transfer_by_id(r, id, scratch, &row);
     if (err == SG_NOTFOUND) {
-        return store_must(r, &key, state_transfer_removed(r, id, &fold));
+        return store_must(r, &key, state_transfer_removed(r, id, &removed));
     }
     return err == SG_OK ? remove_transfer(x, row.seq, scratch) : err;
 }
@@ -508,8 +504,13 @@ enum sg_err state_file_removed(struct rows *r, uint64_t file, int64_t *time_ms)
     return err;
 }
 
-enum sg_err state_transfer_removed(struct rows *r, struct span id, struct fold_row *out)
+enum sg_err state_transfer_removed(struct rows *r, struct span id, struct removed_transfer *out)
 {
-    enum sg_err err = store_get_fold(r, id, out);
-    return err == SG_OK && out->removed_ms == 0 ? SG_NOTFOUND : err;
+    struct fold_row fold;
+    enum sg_err err = store_get_fold(r, id, &fold);
+    if (err != SG_OK) {
+        return err == SG_NOTFOUND ? tag_get(r, id, out) : err;
+    }
+    *out = (struct removed_transfer){.state = TRANSFER_CANCELLED, .ahead_ms = fold.ahead_ms};
+    return fold.seq == 0 ? SG_OK : SG_NOTFOUND;
 }

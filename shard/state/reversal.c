@@ -501,12 +501,12 @@ enum sg_err reversal_store(struct apply *a, const struct transfer *t, struct tra
 enum sg_err reversal_original(struct rows *r, const struct transfer *t, struct arena *a,
                               struct transfer_row *out)
 {
-    struct fold_row fold;
+    struct removed_transfer was;
     struct file_row file;
     enum sg_err err = state_transfer_by_id(r, transfer_original(t), a, out);
-    if (err == SG_NOTFOUND) { /* Removed for its age: its id says what became of it. */
-        err = state_transfer_removed(r, transfer_original(t), &fold);
-        *out = (struct transfer_row){.state = err == SG_OK ? fold.state : TRANSFER_SEALED};
+    if (err == SG_NOTFOUND) { /* Removed for its age: its tag says what became of it. */
+        err = state_transfer_removed(r, transfer_original(t), &was);
+        *out = (struct transfer_row){.state = err == SG_OK ? was.state : TRANSFER_SEALED};
     } else if (err == SG_OK && t->after_prenote.n == 0 && out->state == TRANSFER_SEALED) {
         err = store_get_file(r, out->file, a, &file);
         if (err == SG_OK && file.state != FILE_UPLOADED) {

@@ -367,8 +367,14 @@ MUST_USE enum sg_err state_to_export(struct rows *r, const struct settings *s, i
 MUST_USE enum sg_err state_file_removed(struct rows *r, uint64_t file, int64_t *time_ms);
 /* The number behind a file's name, also of one that was removed. SG_NOTFOUND. */
 MUST_USE enum sg_err state_file_number(struct rows *r, struct span name, uint64_t *file);
-/* What is still known of a transfer that was removed. SG_NOTFOUND: it was not, or never accepted. */
-MUST_USE enum sg_err state_transfer_removed(struct rows *r, struct span id, struct fold_row *out);
+/* What is known of an id that has no transfer and gets none any more. */
+struct removed_transfer {
+    enum transfer_state state; /* SEALED: it was paid; CANCELLED. */
+    uint64_t file;             /* That it was in; 0: none. */
+    int64_t ahead_ms; /* It was cancelled then, before it came; 0: it came, and stood for its retention. */
+};
+/* SG_NOTFOUND: the transfer is there, or the id is new. */
+MUST_USE enum sg_err state_transfer_removed(struct rows *r, struct span id, struct removed_transfer *out);
 
 /* The class that a stream's endpoint, or (stream empty) the shard's own, was last found to be of; UNKNOWN in *out: never
  * less than full. */

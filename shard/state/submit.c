@@ -8,6 +8,7 @@
 #include "shard/state/exposure.h"
 #include "shard/state/receiver.h"
 #include "shard/state/reversal.h"
+#include "shard/state/tag.h"
 #include "shard/state/waiting.h"
 
 #define WHY_SIZE 256
@@ -70,11 +71,11 @@ static void answer_held(struct apply *a, struct submit_result *result, struct sp
  * that was abandoned are cancelled, and still say which file it was. */
 static enum sg_err answer_folded(struct apply *a, const struct fold_row *fold, struct submit_result *result)
 {
-    struct transfer_row row = {.state = fold->state, .file = fold->file};
+    struct transfer_row row = {.state = TRANSFER_CANCELLED};
     struct state_key key = key_number(TABLE_TRANSFERS, fold->seq);
     result->outcome = OUTCOME_FOLDED;
     result->index = fold->index;
-    enum sg_err err = fold->removed_ms != 0
+    enum sg_err err = fold->seq == 0
                           ? SG_OK
                           : store_must(a->rows, &key, store_get_transfer(a->rows, fold->seq, a->arena, &row));
     if (err == SG_OK && row.state == TRANSFER_CANCELLED && !FAULT_BUG("cancelled-is-paid")) {
@@ -108,15 +109,41 @@ static enum sg_err answer_known(struct apply *a, const struct fold_row *fold, st
     if (is_ahead || is_same(&first, &content) || is_same(&first, known) || FAULT_BUG("fold-any-content")) {
         return answer_folded(a, fold, result);
     }
-    /* Of one that was removed the key may be retired, too: then nobody can compare any more. */
-    const char *how = fold->removed_ms != 0 ? "before, for a payment that was removed after its retention "
-                                              "and was, as far as can be told, another one"
-                                            : "with other content";
+    reject(a, result,
+           arena_printf(
+               a->arena,
+               REASON_ID_USED
+               "with other content: it was accepted at log index %llu; give this transfer an id of its own",
+               (unsigned long long)fold->index));
+    return SG_OK;
+}
+
+/* I-5 behind the retention: nothing is left to compare the content with, so whatever comes under the id is refused. A
+ * refusal invites people to try another id, so the reason begins with what became of the payment. SG_NOTFOUND: the id is
+ * new. */
+static enum sg_err answer_too_old(struct apply *a, struct span id, struct submit_result *result)
+{
+    struct removed_transfer was;
+    if (a->counters.removed_sealed_count + a->counters.removed_cancelled_count == 0) {
+        return SG_NOTFOUND; /* A shard pays for the second look-up only once it has tags. */
+    }
+    enum sg_err err = tag_get(a->rows, id, &was);
+    if (err != SG_OK) {
+        return err;
+    }
+    const char *fate =
+        was.state == TRANSFER_SEALED
+            ? arena_printf(a->arena, "paid, in file %llu: do not submit that payment under another id",
+                           (unsigned long long)was.file)
+        : was.file != 0
+            ? arena_printf(a->arena, "not paid, as file %llu was abandoned", (unsigned long long)was.file)
+            : "cancelled: it is not paid";
     reject(a, result,
            arena_printf(a->arena,
-                        REASON_ID_USED
-                        "%s: it was accepted at log index %llu; give this transfer an id of its own",
-                        how, (unsigned long long)fold->index));
+                        REASON_TOO_OLD
+                        "this id was accepted before and %s; it was removed after its retention, and "
+                        "'shardgate transfers trace ID --archive DIR' finds it",
+                        fate));
     return SG_OK;
 }
 
@@ -333,6 +360,7 @@ static enum sg_err submit_one(struct apply *a, struct state_submission *s, const
         err = block_store(a->rows, &s->block, &a->scratch); /* It may have come before in the same command. */
         return err == SG_OK ? answer_known(a, &fold, s->encoded, known, result) : err;
     }
+    err = err == SG_NOTFOUND ? answer_too_old(a, t->id, result) : err;
     if (err != SG_NOTFOUND) {
         return err;
     }

@@ -38,6 +38,9 @@ static void decide_rest(struct ach_submission *s, const struct ach_intake *in, s
                                        "'shardgate transfers cancel %s'",
                                        submit_state_name(first->state), in->id));
         verdict = REJECTED;
+    } else if (first->verdict == REJECTED && reason_begins(first->reason, REASON_TOO_OLD)) {
+        /* No word of another modifier: under that the same file would be paid again. */
+        reason = span_str(REASON_TOO_OLD "not sent, as this file was accepted before: see its first payment");
     } else if (first->verdict == REJECTED) {
         const char *ids =
             in->shard_key[0] != '\0'

@@ -192,11 +192,11 @@ json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, 
 /* SG_CONFLICT, so that whoever looks for its shard knows that it is this one. */
 static bool fail_missing(struct view *v, struct span id, const char *text)
 {
-    struct fold_row fold;
+    struct removed_transfer was;
     char aba[ABA_TEXT_SIZE];
     char time[TIME_TEXT_SIZE];
     char file[48] = "cancelled";
-    enum sg_err err = state_transfer_removed(v->rows, id, &fold);
+    enum sg_err err = state_transfer_removed(v->rows, id, &was);
 
     (void)aba_text(v->routing_number, aba);
     if (err != SG_OK) {
@@ -204,21 +204,21 @@ static bool fail_missing(struct view *v, struct span id, const char *text)
                    ? view_fail(v, err, "shard %s has accepted no transfer with the id %s", aba, text)
                    : view_fail(v, err, "transfer %s cannot be read", text);
     }
-    if (fold.seq == 0) {
+    if (was.ahead_ms != 0) {
         return view_fail(v, SG_CONFLICT,
                          "transfer %s never came to shard %s: its file was cancelled before, on %s", text,
-                         aba, time_text(fold.removed_ms, time));
+                         aba, time_text(was.ahead_ms, time));
     }
-    if (fold.file != 0) {
+    if (was.file != 0) {
         (void)snprintf(file, sizeof file, "%s file %llu",
-                       fold.state == TRANSFER_SEALED ? "sent in" : "not sent with",
-                       (unsigned long long)fold.file);
+                       was.state == TRANSFER_SEALED ? "sent in" : "not sent with",
+                       (unsigned long long)was.file);
     }
     return view_fail(
         v, SG_CONFLICT,
-        "transfer %s was accepted by shard %s at log index %llu, %s, and removed from every replica "
-        "on %s, after its retention",
-        text, aba, (unsigned long long)fold.index, file, time_text(fold.removed_ms, time));
+        "transfer %s was accepted by shard %s, %s, and removed from every replica after its retention: "
+        "'shardgate transfers trace %s --archive DIR' finds it in an archive",
+        text, aba, file, text);
 }
 
 bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct transfer_row *row,

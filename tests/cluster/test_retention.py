@@ -1,4 +1,4 @@
-"""What was sent stands for its retention on every node, then goes from all of them; ids keep their answer."""
+"""What was sent stands for its retention on every node, then goes from all of them; its ids are too old."""
 
 import os
 import subprocess
@@ -61,7 +61,9 @@ def test_what_was_sent_goes_and_its_ids_stay():
                        to=[])["transfers"]), 1, "what is found by amount and trace number")
         for node in c.nodes:
             same(len(copies(c, node)), 1, f"copies in the audit_dir of {node.name}")
-        same({row["outcome"] for row in c.submit(paid)}, {"folded"}, "what came again")
+        again = {(row["outcome"], row["reason"].partition(": do not")[0]) for row in c.submit(paid)}
+        same(again, {("rejected", "too old: this id was accepted before and paid, in file 1")}, "what came again")
+        c.accept(transfers(A, 1))
         c.hashes_equal(A)
         same(len(bank.files()), 1, "files at the bank")
 

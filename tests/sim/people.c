@@ -202,7 +202,7 @@ void people_heard(struct sim *s, const struct people_item *item, const struct su
     if (!span_is(r->id, p->id) || r->shard.n != sim_shard_aba(p->shard).n) {
         sim_fail(s, "I-13", "the answer for transfer %s is about another one", p->id);
     }
-    if (rot_spoils(s, p->shard + 1)) {
+    if (rot_spoils(s, p->shard + 1) || retention_heard(s, p, r)) {
         return;
     }
     s->stats.folded += r->outcome == OUTCOME_FOLDED;

@@ -97,6 +97,22 @@ void sim_retention_start(struct sim *s)
 
 /* --- What went -------------------------------------------------------------------------------------- */
 
+bool retention_heard(struct sim *s, struct promise *p, const struct submit_result *r)
+{
+    char reason[512];
+    if (r->outcome != OUTCOME_REJECTED || !reason_begins(r->reason, REASON_TOO_OLD)) {
+        return false;
+    }
+    bool is_paid = strstr(span_cstr(r->reason, reason, sizeof reason), "and paid, in file") != NULL;
+    if (s->plan.day_ms == 0 || p->bad || (p->is_too_old && p->is_told_paid != is_paid)) {
+        sim_fail(s, "I-5", "transfer %s can't be %s", p->id, reason);
+    }
+    p->is_too_old = true;
+    p->is_told_paid = is_paid;
+    s->stats.rejected++;
+    return true;
+}
+
 void retention_check(struct rows_read *r, const struct counters_row *c)
 {
     struct sim *s = r->host->sim;

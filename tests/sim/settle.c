@@ -84,25 +84,25 @@ static void row_settle(struct settling *st, const struct promise *p, const struc
     company_settle(st->sim, &st->rows, p, row, &st->arena);
 }
 
-/* Removed after its retention: its id still tells when it was accepted and what became of it.
+/* Removed after its retention: its tag tells what became of it, as everybody was told who came with its id since.
  * false: it was not. */
 static bool removed_settle(struct settling *st, const struct promise *p)
 {
-    struct fold_row fold;
-    if (state_transfer_removed(&st->rows, span_str(p->id), &fold) != SG_OK) {
+    struct removed_transfer was;
+    if (state_transfer_removed(&st->rows, span_str(p->id), &was) != SG_OK) {
         return false;
     }
-    const struct sealed *file = rows_sealed_of(st->sim, st->shard, fold.file);
+    const struct sealed *file = rows_sealed_of(st->sim, st->shard, was.file);
     const struct delivery *d = bank_delivery(st->sim, file->name);
-    bool is_paid = fold.state == TRANSFER_SEALED;
+    bool is_paid = was.state == TRANSFER_SEALED;
     bool broke = bank_broke_its_word_to(st->sim, st->shard) || (d != NULL && d->lost);
-    if (fold.index != p->index || (p->cancel == CANCEL_DONE && is_paid)) {
-        sim_fail(st->sim, "I-5", "transfer %s was accepted at %" PRIu64 " and removed as %s, of %" PRIu64,
-                 p->id, p->index, transfer_state_name(fold.state), fold.index);
+    if ((p->is_too_old && p->is_told_paid != is_paid) || (p->cancel == CANCEL_DONE && is_paid)) {
+        sim_fail(st->sim, "I-5", "transfer %s was removed as %s, and a client was told otherwise", p->id,
+                 transfer_state_name(was.state));
     }
     if (p->files != (is_paid && !file->stays ? 1 : 0) && !broke) {
         sim_fail(st->sim, "I-28", "transfer %s was removed as %s, and %u files at the bank have it", p->id,
-                 transfer_state_name(fold.state), p->files);
+                 transfer_state_name(was.state), p->files);
     }
     st->sim->stats.removed++;
     return true;
@@ -113,6 +113,12 @@ static void promise_settle(struct settling *st, const struct promise *p)
     struct transfer_row row;
     enum sg_err err = state_transfer_by_id(&st->rows, span_str(p->id), &st->arena, &row);
 
+    if (p->is_too_old) { /* Which may be the first answer that anybody has heard. */
+        if (err != SG_NOTFOUND || !removed_settle(st, p)) {
+            sim_fail(st->sim, "I-5", "transfer %s was refused as too old, and was not removed", p->id);
+        }
+        return;
+    }
     if (p->bad || p->said != SAID_ACCEPTED) {
         if (err == SG_OK && p->bad) {
             sim_fail(st->sim, "I-5", "transfer %s breaks the rules and is stored", p->id);

@@ -246,7 +246,8 @@ struct promise {
     struct paper *paper;      /* The file that it came in, and comes again with (company.c); or NULL. */
     bool was_changed;         /* Somebody tried the id with other content. */
     enum said said;
-    bool heard_accepted; /* Not folded: once only. */
+    bool is_too_old, is_told_paid; /* Its id came again behind its retention, and that was the answer. */
+    bool heard_accepted;           /* Not folded: once only. */
     uint64_t index;
     enum cancel_said cancel;
     uint64_t cancelled_us;      /* When that was heard first. */
@@ -463,6 +464,8 @@ void pushes_commit(struct sim_host *h, unsigned shard, uint64_t term, struct spa
 
 /* Does what was sent go only when an archive has it? In every second seed, if a day of retention is short. */
 bool retention_is_exported(const struct sim *s);
+/* Is this answer "too old"? Then it was noted, for settle.c to compare with what became of the payment. */
+bool retention_heard(struct sim *s, struct promise *p, const struct submit_result *r);
 /* Then somebody makes archives. */
 void sim_retention_start(struct sim *s);
 /* Does this replica keep the bytes of the files that it has, and of no other? why: what it keeps. */

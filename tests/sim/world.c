@@ -396,7 +396,7 @@ static const char *invariant_words(const char *number)
         {"I-2", "applied index, rows and digest change together"},
         {"I-3", "an equal applied index is an equal digest"},
         {"I-4", "only what a majority has stored is committed and accepted"},
-        {"I-5", "an id gets one answer for ever"},
+        {"I-5", "an id gets one answer, and is too old once its payment was removed"},
         {"I-6", "a transfer is in at most one sealed file, which never changes"},
         {"I-7", "a file reaches the bank once and whole, and UPLOADED says so"},
         {"I-8", "only a leader with an entry of its term applied asks a bank"},

@@ -129,12 +129,12 @@ static enum sg_err show_to_export(struct script *s, struct rows *rows)
 static enum sg_err show_removed(struct script *s, struct rows *rows)
 {
     struct counters_row c;
-    struct fold_row fold;
+    struct removed_transfer was;
     if (script_arg(s, "id") != NULL) {
-        enum sg_err err = state_transfer_removed(rows, script_text(script_arg(s, "id")), &fold);
+        enum sg_err err = state_transfer_removed(rows, script_text(script_arg(s, "id")), &was);
         if (err == SG_OK) {
-            bytes_printf(&s->out, "accepted at %llu, %s, file=%llu\n", (unsigned long long)fold.index,
-                         transfer_state_name(fold.state), (unsigned long long)fold.file);
+            bytes_printf(&s->out, "%s%s, file=%llu\n", transfer_state_name(was.state),
+                         was.ahead_ms != 0 ? " ahead" : "", (unsigned long long)was.file);
         }
         return err;
     }

@@ -105,7 +105,7 @@ static void check_reversal(struct state_world *w, struct rows *rows, const struc
     struct transfer_row original;
     assert_int_equal(transfer_decode(row->encoded, &w->arena, &t), SG_OK);
     if (transfer_original(&t).n > 0 && row->state != TRANSFER_CANCELLED) {
-        struct fold_row removed;
+        struct removed_transfer removed;
         enum sg_err err = state_transfer_by_id(rows, transfer_original(&t), &w->arena, &original);
         if (err == SG_NOTFOUND) { /* It stood for its retention. */
             assert_int_equal(state_transfer_removed(rows, transfer_original(&t), &removed), SG_OK);

@@ -167,6 +167,9 @@ static void answer_payments(struct web *w, const struct request *request, struct
             (struct submit_result){.id = request->transfers[i].id, .outcome = OUTCOME_ACCEPTED, .index = 9};
         if (first == 'f') {
             one->outcome = OUTCOME_FOLDED;
+        } else if (first == 'o') {
+            one->outcome = OUTCOME_REJECTED;
+            one->reason = span_str(REASON_TOO_OLD "this id was accepted before");
         } else if (first == 'c' || first == 'r') {
             one->outcome = OUTCOME_REJECTED;
             one->reason =
@@ -213,6 +216,7 @@ static void test_payments(void **state)
         {"one", "", PAYMENT("a1"), 201, "\"outcome\":\"accepted\",\"index\":9"},
         {"again", "", PAYMENT("f1"), 200, "\"outcome\":\"folded\""},
         {"another under its id", "", PAYMENT("c1"), 409, "problem:conflict"},
+        {"not that, which is answered with a new id", "", PAYMENT("o1"), 410, "problem:tooold"},
         {"one that the leader refuses", "", PAYMENT("r1"), 422, "\"field\":\"originator\""},
         {"nobody leads", "", PAYMENT("u1"), 503, "Retry-After: 1"},
         {"without an id", "", "{\"routing_number\":\"" A "\",\"amount\":1}", 422, "\"field\":\"id\""},

@@ -6,7 +6,9 @@
 
 #include <cmocka.h>
 
-#include "supervisor/input/submission.h"
+#include <string.h>
+
+#include "supervisor/input/ach_submission.h"
 
 static void the_text_is_the_document(void **state)
 {
@@ -50,10 +52,37 @@ static void the_text_is_the_document(void **state)
     }
 }
 
+/* Under another modifier all of it would be paid again. */
+static void a_file_that_is_too_old_is_not_told_to_come_again(void **state)
+{
+    static const struct {
+        const char *reason;
+        bool is_told;
+    } rows[] = {{REASON_ID_USED "with other content", true}, {REASON_TOO_OLD "accepted before", false}};
+    struct transfer transfers[2] = {{.id = span_str("ach-1")}, {.id = span_str("ach-2")}};
+    uint64_t lines[2] = {3, 4};
+    const struct ach_intake in = {.transfers = transfers, .lines = lines, .count = 2};
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct arena a = ARENA_INIT;
+        struct ach_submission s = {.first.count = 0};
+        ach_submission_begin(&s, &in, (struct aba){231380104}, &a);
+        s.all.results[0] = (struct result){.verdict = REJECTED, .reason = span_str(rows[i].reason)};
+        assert_false(ach_submission_goes_on(&s, &in, &a));
+        assert_int_equal(strstr(arena_cstr(&a, s.all.results[0].reason), "another modifier") != NULL,
+                         rows[i].is_told);
+        assert_int_equal(reason_begins(s.all.results[1].reason, REASON_TOO_OLD), !rows[i].is_told);
+        assert_string_equal(ach_submission_outcome(&s), "refused");
+        ach_submission_release(&s);
+        arena_release(&a);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_text_is_the_document),
+        cmocka_unit_test(a_file_that_is_too_old_is_not_told_to_come_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -23,12 +23,6 @@ struct posted {
 
 /* --- What became of one ----------------------------------------------------------------------------------- */
 
-static bool is_id_taken(struct span reason)
-{
-    size_t n = strlen(REASON_ID_USED);
-    return reason.n > n && memcmp(reason.p, REASON_ID_USED, n) == 0;
-}
-
 /* Its row is the document, whose "state" says so when it folded and was not paid. */
 static void give_one(struct http_visit *v, struct posted *p, json_t *row)
 {
@@ -42,7 +36,10 @@ static void give_one(struct http_visit *v, struct posted *p, json_t *row)
         http_give_json(v, r->verdict == ACCEPTED ? 201 : 200, row);
         return;
     }
-    if (r->verdict == REJECTED && is_id_taken(r->reason)) {
+    if (r->verdict == REJECTED && reason_begins(r->reason, REASON_TOO_OLD)) {
+        problem = (struct http_problem){
+            .status = 410, .code = "tooold", .title = "the id was accepted before, long ago", .more = row};
+    } else if (r->verdict == REJECTED && reason_begins(r->reason, REASON_ID_USED)) {
         problem = (struct http_problem){
             .status = 409, .code = "conflict", .title = "the id has another payment", .more = row};
     } else if (r->verdict == REJECTED && key != NULL) {

@@ -113,6 +113,7 @@ enum shardgate_outcome {
     SHARDGATE_NONE = 0,     /* No answer for this one: see the call's error. */
     SHARDGATE_ACCEPTED = 1, /* Durable on a quorum. */
     SHARDGATE_FOLDED = 2,   /* The same id and content came before: its first answer. */
+    /* With a reason that begins with "too old:" the id was accepted years ago: give that payment no other id. */
     SHARDGATE_REJECTED = 3
 };
 
