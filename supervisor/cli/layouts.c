@@ -266,7 +266,7 @@ static const struct column records[] = {
 static const struct column hashes[] = {
     {"SHARD", "routing_number", CELL_TEXT}, {"NODE", "node", CELL_TEXT},
     {"RESULT", "result", CELL_TEXT},        {"APPLIED", "applied_index", CELL_NUMBER},
-    {"DIGEST", "digest", CELL_TEXT},        {"WHY", "why", CELL_TEXT, .is_rare = true},
+    {"DIGEST", "digest", CELL_DIGEST},      {"WHY", "why", CELL_TEXT, .is_rare = true},
 };
 static const struct column endpoints[] = {
     {"ENDPOINT", "name", CELL_TEXT},

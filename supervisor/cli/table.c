@@ -202,7 +202,17 @@ static void end_line(struct bytes *line, struct bytes *out)
     bytes_clear(line);
 }
 
-static size_t width_of(const struct column *c, const json_t *rows, struct bytes *scratch)
+/* In place of what out holds. */
+static void cell_of(const struct column *c, const json_t *row, bool is_limited, struct bytes *out)
+{
+    bytes_clear(out);
+    table_cell(value_at(row, c->key), c->kind, out);
+    if (is_limited && c->kind == CELL_DIGEST && out->n > TABLE_DIGEST_SIZE) {
+        out->n = TABLE_DIGEST_SIZE;
+    }
+}
+
+static size_t width_of(const struct column *c, const json_t *rows, bool is_limited, struct bytes *scratch)
 {
     size_t width = strlen(c->head);
     size_t i;
@@ -210,8 +220,7 @@ static size_t width_of(const struct column *c, const json_t *rows, struct bytes 
 
     json_array_foreach(rows, i, row)
     {
-        bytes_clear(scratch);
-        table_cell(value_at(row, c->key), c->kind, scratch);
+        cell_of(c, row, is_limited, scratch);
         width = scratch->n > width ? scratch->n : width;
     }
     return width;
@@ -289,7 +298,7 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
         }
     }
     for (size_t k = 0; k < shown_count; k++) {
-        widths[k] = width_of(shown[k], rows, &cell);
+        widths[k] = width_of(shown[k], rows, width > 0, &cell);
         before += k + 1 < shown_count ? widths[k] + strlen(GAP) : 0;
         pad(&line, k == 0 ? 0 : strlen(GAP));
         put(&line, span_str(shown[k]->head), widths[k], is_right(shown[k]));
@@ -303,8 +312,7 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
         for (size_t k = 0; k < shown_count; k++) {
             bool wraps = width > 0 && k + 1 == shown_count &&
                          (shown[k]->kind == CELL_TEXT || shown[k]->kind == CELL_LIST);
-            bytes_clear(&cell);
-            table_cell(value_at(row, shown[k]->key), shown[k]->kind, &cell);
+            cell_of(shown[k], row, width > 0, &cell);
             pad(&line, k == 0 ? 0 : strlen(GAP));
             if (wraps && before + LAST_WIDTH_MIN <= width) {
                 put_words(&line, span_bytes(&cell), width - before, out);

@@ -12,8 +12,18 @@
 /* NUMBER and CENTS stand to the right. CENTS is money, printed in dollars. TIME
  * is RFC 3339 in UTC, printed in the local zone. ID is a transfer's: one that is
  * longer than ids may be, since it was never accepted, is cut and ends with "...". LIST is
- * an array of texts. DURATION is milliseconds, printed as 40s, 3m20s or 2h05m, to the right. */
-enum cell_kind { CELL_TEXT, CELL_ID, CELL_NUMBER, CELL_CENTS, CELL_TIME, CELL_LIST, CELL_DURATION };
+ * an array of texts. DURATION is milliseconds, printed as 40s, 3m20s or 2h05m, to the right. Of a DIGEST a table
+ * with a limit shows the first TABLE_DIGEST_SIZE digits. */
+enum cell_kind {
+    CELL_TEXT,
+    CELL_ID,
+    CELL_NUMBER,
+    CELL_CENTS,
+    CELL_TIME,
+    CELL_LIST,
+    CELL_DURATION,
+    CELL_DIGEST
+};
 
 struct column {
     const char *head;
@@ -23,7 +33,8 @@ struct column {
     bool is_rare; /* Only shown where a row has it. */
 };
 
-#define TABLE_WIDTH 100 /* Of a terminal, and of a mail. */
+#define TABLE_DIGEST_SIZE 16 /* Enough for an eye to tell two apart. */
+#define TABLE_WIDTH 100      /* Of a terminal, and of a mail. */
 
 /* A line of heads (if heads), then one for each object of rows. width: what a line
  * may have; 0: no limit. With a limit the columns that are wide are left out, and a
