@@ -137,7 +137,8 @@
     X(REQUEST_SHARDS_DEMOTE, "shards demote")             \
     X(REQUEST_BACKUP_RESTORE, "backup restore")           \
     X(REQUEST_RESTORE_PIECE, "backup piece")              \
-    X(REQUEST_REPLICA_STATE, "replica state")
+    X(REQUEST_REPLICA_STATE, "replica state")             \
+    X(REQUEST_APPLY_CHECK, "config check")
 
 #define REQUEST_ENUM(name, text) name,
 enum request_kind { REQUEST_TABLE(REQUEST_ENUM) REQUEST_KINDS };

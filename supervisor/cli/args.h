@@ -53,6 +53,8 @@
     X(OPTION_DRY_RUN, "dry-run", 0, NULL, "say what would change, and change nothing")                       \
     X(OPTION_CHECK, "check", 0, NULL,                                                                        \
       "status: exit with 7 when the cluster is degraded; apply: judge the file alone, without a cluster")    \
+    X(OPTION_SERVER_SIDE, "server-side", 0, NULL,                                                            \
+      "let the running cluster judge the file; changes nothing, and needs the role read alone")              \
     X(OPTION_ALLOW, "allow", 0, "retire", "let routing numbers take no new payments any more")               \
     X(OPTION_LIKE, "like", 0, "ABA", "a routing number whose settings it gets")                              \
     X(OPTION_ENDPOINT, "endpoint", 0, "NAME", "where its files go")                                          \

@@ -318,16 +318,16 @@ static void say_done(const json_t *plan, const json_t *done)
 }
 
 /* The plan is printed before anything is changed. */
-static void show_plan(struct cli *c, const json_t *plan)
+void cli_show_plan(const struct cli *c, const json_t *plan, bool only_plan)
 {
-    if (c->args.option[OPTION_DRY_RUN] != NULL) {
+    if (only_plan) {
         show_by_risk(plan);
     } else {
         cli_show_changes(plan);
     }
     (void)fflush(stdout);
     cli_warn(c, json_object_get(plan, "warnings"));
-    if (c->args.option[OPTION_DRY_RUN] != NULL) {
+    if (only_plan) {
         warn_of_unnamed(c, plan);
     }
 }
@@ -350,7 +350,7 @@ enum cli_exit cli_carry_out(struct cli *c, const struct request *r,
         look(c, impl, plan);
     }
     if (text) {
-        show_plan(c, plan);
+        cli_show_plan(c, plan, only_plan);
     }
     if (!only_plan && json_array_size(changes) > 0) {
         status = cli_fetch(c, r, &done);

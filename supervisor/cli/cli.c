@@ -145,7 +145,8 @@ static enum cli_exit check_texts(const struct cli *c)
 /* apply --check, doctor --config, backup restore without --shard: these of a verb need no cluster. */
 static bool is_alone(const struct cli *c)
 {
-    return (c->verb->kind == REQUEST_APPLY && c->args.option[OPTION_CHECK] != NULL) ||
+    return (c->verb->kind == REQUEST_APPLY && c->args.option[OPTION_CHECK] != NULL &&
+            c->args.option[OPTION_SERVER_SIDE] == NULL) ||
            (c->verb->kind == REQUEST_DOCTOR && c->args.option[OPTION_CONFIG] != NULL) ||
            (c->verb->kind == REQUEST_BACKUP_RESTORE && c->args.option[OPTION_SHARD] == NULL);
 }

@@ -120,6 +120,8 @@ enum cli_exit cli_write_file(const struct cli *c, const char *path, struct span 
 void cli_show_changes(const json_t *document);
 /* The configuration that a request asks for, as it is or wrapped in JSON. CLI_DONE, or said why (verbs_cluster.c). */
 enum cli_exit cli_show_yaml(struct cli *c, const struct request *r);
+/* A plan's changes, and its warnings on stderr. only_plan: by risk, and with what the file leaves out. */
+void cli_show_plan(const struct cli *c, const json_t *plan, bool only_plan);
 /* Warnings of a plan, on stderr. */
 void cli_warn(const struct cli *c, const json_t *warnings);
 /* A change of the configuration: its plan is shown, then (without --dry-run) it is made, and unless --no-wait waited

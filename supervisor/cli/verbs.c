@@ -25,7 +25,7 @@ const struct cli_verb verbs[] = {
     {"ping", "ADDR", 1, 1, 0, VERB_ALONE, REQUEST_PING, run_ping, NULL, "is the node at this address up?"},
     {"apply", "", 0, 0,
      OPTION_BIT(OPTION_FILE) | OPTION_BIT(OPTION_DRY_RUN) | OPTION_BIT(OPTION_NO_WAIT) |
-         OPTION_BIT(OPTION_CHECK) | OPTION_BIT(OPTION_ALLOW),
+         OPTION_BIT(OPTION_CHECK) | OPTION_BIT(OPTION_SERVER_SIDE) | OPTION_BIT(OPTION_ALLOW),
      VERB_ONLINE, REQUEST_APPLY, run_apply, NULL,
      "make the configuration what -f FILE says, print the difference, and wait until it is in force"},
     {"export", "", 0, 0, OPTION_BIT(OPTION_OUT) | OPTION_BIT(OPTION_BEFORE), VERB_ONLINE, REQUEST_EXPORT,

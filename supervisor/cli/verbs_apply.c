@@ -151,10 +151,44 @@ static enum cli_exit check_alone(struct cli *c, const char *path)
     return CLI_DONE;
 }
 
+/* By the cluster as it runs: the status is that which apply would have. Directories are not tried, since a probe writes
+ * there. */
+static enum cli_exit check_at_cluster(struct cli *c, const struct request *r, const char *source)
+{
+    json_t *plan;
+    enum cli_exit status = cli_fetch(c, r, &plan);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    count_pending(c, plan, json_object_get(plan, "warnings"));
+    size_t count = json_array_size(json_object_get(plan, "changes"));
+    if (c->args.output != OUTPUT_TEXT) {
+        cli_show(c, plan);
+    } else {
+        struct bytes line = BYTES_NONE;
+        cli_show_plan(c, plan, true);
+        table_clean(span_str(source), &line);
+        if (count == 0) {
+            bytes_printf(&line, " is good, and in force already\n");
+        } else {
+            bytes_printf(&line, " is good: applying it makes %zu change%s and needs the role ", count,
+                         count == 1 ? "" : "s");
+            table_cell(json_object_get(plan, "role"), CELL_TEXT, &line);
+            bytes_printf(&line, "%s; nothing was changed\n",
+                         json_is_true(json_object_get(plan, "four_eyes")) ? " and a second person" : "");
+        }
+        cli_write(span_bytes(&line));
+        bytes_release(&line);
+    }
+    json_decref(plan);
+    return CLI_DONE;
+}
+
 enum cli_exit run_apply(struct cli *c)
 {
     const char *path = c->args.option[OPTION_FILE];
     const char *allow = c->args.option[OPTION_ALLOW];
+    bool is_server_side = c->args.option[OPTION_SERVER_SIDE] != NULL;
     struct cluster_settings wanted;
     struct bytes yaml = BYTES_NONE;
     const char *source;
@@ -167,7 +201,7 @@ enum cli_exit run_apply(struct cli *c)
     if (allow != NULL && strcmp(allow, "retire") != 0) {
         return cli_fail(c, CLI_USAGE, "--allow %.32s: retire is all that can be allowed", allow);
     }
-    if (c->args.option[OPTION_CHECK] != NULL) {
+    if (c->args.option[OPTION_CHECK] != NULL && !is_server_side) {
         return check_alone(c, path);
     }
     source = strcmp(path, "-") == 0 ? "standard input" : path;
@@ -181,10 +215,10 @@ enum cli_exit run_apply(struct cli *c)
         status = cli_fail(c, CLI_FAILED, "%s", why);
     }
     if (status == CLI_DONE) {
-        struct request r = cli_request(c, REQUEST_APPLY, NO_SHARD);
+        struct request r = cli_request(c, is_server_side ? REQUEST_APPLY_CHECK : REQUEST_APPLY, NO_SHARD);
         cli_argument(c, &r, "yaml", arena_cstr(&c->arena, span_bytes(&yaml)));
         cli_argument(c, &r, "source", source);
-        status = cli_carry_out(c, &r, look, &wanted);
+        status = is_server_side ? check_at_cluster(c, &r, source) : cli_carry_out(c, &r, look, &wanted);
     }
     bytes_release(&yaml);
     return status;

@@ -100,6 +100,7 @@
     X(REQUEST_FSCK, VERB_REPLICA, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_fsck)                     \
     X(REQUEST_LOG_DUMP, VERB_REPLICA, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_log)                  \
     X(REQUEST_APPLY, VERB_CATALOG, VERB_AGAIN, RIGHT_CONFIGURE, verb_apply, NULL, NULL)                      \
+    X(REQUEST_APPLY_CHECK, VERB_CATALOG, VERB_AGAIN, RIGHT_READ, verb_apply, NULL, NULL)                     \
     X(REQUEST_EXPORT, VERB_NODE, VERB_AGAIN, RIGHT_READ, verb_export, NULL, NULL)                            \
     X(REQUEST_CONFIG_HISTORY, VERB_NODE, VERB_AGAIN, RIGHT_READ, verb_config_history, NULL, NULL)            \
     X(REQUEST_CONFIG_SHOW, VERB_NODE, VERB_AGAIN, RIGHT_READ, verb_config_show, NULL, NULL)                  \

@@ -103,7 +103,7 @@ static json_t *risks_json(const struct catalog_plan *plan)
     return list;
 }
 
-void plan_answer(struct call *c, bool applied, uint64_t version)
+static json_t *plan_json(const struct call *c, bool applied, uint64_t version)
 {
     const struct catalog_plan *plan = &c->exec.plan;
     json_t *o =
@@ -128,7 +128,12 @@ void plan_answer(struct call *c, bool applied, uint64_t version)
     if (c->exec.waits_as != NULL) {
         view_add(o, "proposal", json_string(c->exec.waits_as));
     }
-    call_document_told(c, o, in_short(c, &c->exec.arena));
+    return o;
+}
+
+void plan_answer(struct call *c, bool applied, uint64_t version)
+{
+    call_document_told(c, plan_json(c, applied, version), in_short(c, &c->exec.arena));
 }
 
 static void propose_from(struct call *c, uint64_t base_version);
@@ -356,6 +361,21 @@ void plan_carry_out(struct call *c)
     }
 }
 
+/* What apply would answer to somebody who may. Who reads may ask it, so that a pipeline needs no credential that can change
+ * anything: it is a kind of request of its own, and no argument leads from here to a proposal. */
+static void plan_check(struct call *c)
+{
+    c->exec.waits_as = NULL;
+    if (!may_retire(c)) {
+        return;
+    }
+    plan_compare(&c->exec.plan, &c->exec.arena);
+    json_t *o = plan_json(c, false, c->node->model->version);
+    view_add(o, "role", json_string(verb_right_name(right_of(&c->exec.plan))));
+    view_add(o, "four_eyes", json_boolean(needs_second(c)));
+    call_document(c, o);
+}
+
 /* A file as it is read: by a worker when it is large. */
 struct apply_file {
     struct work work;
@@ -389,12 +409,17 @@ static void file_plan(struct apply_file *f)
         call_fail(c, f->err, "%s: %s", f->source, f->why);
         return;
     }
-    if (call_flag(c, "dry_run")) {
+    bool is_check = c->request.kind == REQUEST_APPLY_CHECK;
+    if (is_check || call_flag(c, "dry_run")) {
         struct catalog_unnamed *unnamed = arena_alloc(&c->exec.arena, sizeof *unnamed);
         catalog_unnamed(c->node->model, &f->wanted, &c->exec.arena, unnamed);
         c->exec.plan.unnamed = unnamed;
     }
-    plan_carry_out(c);
+    if (is_check) {
+        plan_check(c);
+    } else {
+        plan_carry_out(c);
+    }
 }
 
 static void file_is_read(struct work *w)

@@ -158,8 +158,13 @@ def test_two_persons_for_one_act():
         c.apply(settings(A, rate="1024B/s"))
         c.run("upgrade", "finalize")
         c.init("--certificate", "user/bob")
-        c.apply("users:\n  admin: {roles: [admin]}\n  bob: {roles: [admin]}\nfour_eyes: [apply, release, cancel, users]\n")
-        # The configuration.
+        c.init("--certificate", "user/ci")
+        c.apply("users:\n  admin: {roles: [admin]}\n  bob: {roles: [admin]}\n  ci: {roles: [read]}\n"
+                "four_eyes: [apply, release, cancel, users]\n")
+        # The configuration. A pipeline that may only read hears what a change takes, and proposes nothing.
+        judged = c.ask("apply", "-f", "-", "--server-side", given="users:\n  ci: {roles: [admin]}\n", user="ci")
+        same((judged["changes"], judged["role"], judged["four_eyes"]), (["~ user user/ci"], "admin", True), "its check")
+        same(c.ask("proposals", "list")["proposals"], [], "proposals after a check")
         one = waiting(c, c.apply("calendars:\n  xmas: {holidays: none}\n"))
         check("xmas" not in c.run("export").stdout, "one person has changed the configuration")
         own = c.cli("proposals", "approve", one)

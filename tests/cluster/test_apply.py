@@ -39,6 +39,13 @@ def history_is_kept(c):
     refused = c.cli("apply", "-f", "less.yaml")
     same(refused.returncode, 4, f"retiring without a word: {refused.stderr}")
     check("--allow retire" in refused.stderr, f"it says: {refused.stderr}")
+    c.run("apply", "-f", "less.yaml", "--server-side", status=4)
+    judged = c.ask("apply", "-f", "less.yaml", "--server-side", "--allow", "retire")
+    same((judged["applied"], judged["risks"], judged["role"]), (False, ["stops"], "configure"), "the cluster's word")
+    same(c.run("export").stdout, text, "the configuration after a check")
+    # A file that is good alone, and not in this cluster.
+    elsewhere = settings("091000019", more={"replicas": "[n1, n2, n9]"})
+    check("n9" in c.run("apply", "-f", "-", "--server-side", given=elsewhere, status=1).stderr, "a node that is none")
     c.run("shards", "retire", B)
     check(c.ask("shards", "show", B)["retired"], "it is not retired")
     refused = c.cli("shards", "create", B, "--like", A, "--endpoint", "lost")

@@ -104,7 +104,8 @@ static const struct cli_verb *judge(const struct printed *p, struct args *args)
 static bool needs_no_cluster(const struct cli_verb *v, const struct args *args)
 {
     return (v->where == VERB_ALONE && v->kind == REQUEST_NONE) ||
-           (v->kind == REQUEST_APPLY && args->option[OPTION_CHECK] != NULL) ||
+           (v->kind == REQUEST_APPLY && args->option[OPTION_CHECK] != NULL &&
+            args->option[OPTION_SERVER_SIDE] == NULL) ||
            (v->kind == REQUEST_DOCTOR && args->option[OPTION_CONFIG] != NULL);
 }
 
