@@ -674,6 +674,10 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define SUBMIT_TIMES_MS 2000       /* A shard's quantiles are of the submissions of so long, */
 #define SUBMIT_TIMES_IDLE_MS 10000 /* and are forgotten, with their memory, when it had none for so long. */
 
+#define BENCH_MS 5000         /* A benchmark runs for so long, unless somebody says otherwise, */
+#define BENCH_CLIENTS 8       /* with so many submissions at a time, */
+#define BENCH_PAYMENTS 100000 /* and leaves no more payments behind. */
+
 #define DRILL_MS 5000 /* A test shard's leader is away for so long, unless somebody says otherwise. */
 #define DRILL_MAX_MS 60000
 #define DRILL_OLD_DAYS 90 /* Since somebody last saw a leader fail, on purpose. */

@@ -26,7 +26,8 @@
     X(OPTION_TIMEOUT, "timeout", 0, "TIME", "how long to try, like 500ms, 10s or 2m (default: 10s)")         \
     X(OPTION_HELP, "help", 'h', NULL, "what the verb does")                                                  \
     X(OPTION_SHARD, "shard", 0, "ABA", "the routing number")                                                 \
-    X(OPTION_LIMIT, "limit", 0, "ROWS", "how many rows at most (default: all)")                              \
+    X(OPTION_LIMIT, "limit", 0, "ROWS",                                                                      \
+      "how many rows at most (default: all); bench submit: payments (default: 100000)")                      \
     X(OPTION_FROM, "from", 0, "N",                                                                           \
       "start behind this cursor, or at this log index; or the node to move from")                            \
     X(OPTION_TO, "to", 0, "N", "end at this log index; or the node to move to")                              \
@@ -38,6 +39,7 @@
     X(OPTION_STREAM, "stream", 0, "NAME", "the way of this stream alone")                                    \
     X(OPTION_ADDRESS, "address", 0, "ADDR", "where a node listens for the others, like tcp://HOST:7410")     \
     X(OPTION_CLIENT, "client", 0, "ADDR", "where it listens for clients (default: the port behind that)")    \
+    X(OPTION_CLIENTS, "clients", 0, "N", "so many submissions at a time, up to 64 (default: 8)")             \
     X(OPTION_ZONE, "zone", 0, "NAME", "what fails with a node, like a rack: replicas are spread over zones") \
     X(OPTION_STANDBY, "standby", 0, NULL, "on another site: it follows everything, and votes nowhere")       \
     X(OPTION_ARCHIVE, "archive", 0, "DIR", "read what 'shardgate export --out' wrote")                       \

@@ -98,7 +98,8 @@ static enum cli_exit check_numbers(const struct cli *c)
     } numbers[] = {{OPTION_LIMIT, 1, INT64_MAX},
                    {OPTION_FROM, 0, INT64_MAX},
                    {OPTION_TO, 0, INT64_MAX},
-                   {OPTION_TAIL, 0, LIST_ROWS_MAX}};
+                   {OPTION_TAIL, 0, LIST_ROWS_MAX},
+                   {OPTION_CLIENTS, 1, CLI_QUESTIONS_INFLIGHT_MAX}};
 
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         const char *text = c->args.option[numbers[i].option];

@@ -154,6 +154,7 @@ static const char *const examples[] = {
     "drill restore 091000019 /mnt/backup/demo-n1-20261224T131500Z.sgbackup",
     "drill history 091000019",
     "bench disk /var/lib/shardgate --timeout 10s",
+    "bench submit 091000019 --clients 16",
     "debug bundle --out bundle.tar",
     "version",
     "help files resolve",

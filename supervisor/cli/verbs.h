@@ -140,6 +140,7 @@ void cli_drill_note(struct cli *c, struct aba shard, const char *text);
 enum cli_exit run_drill_restore(struct cli *c); /* drill_restore.c */
 enum cli_exit run_doctor(struct cli *c);        /* verbs_doctor.c */
 enum cli_exit run_bench_disk(struct cli *c);
+enum cli_exit run_bench_submit(struct cli *c); /* bench_submit.c */
 enum cli_exit run_webhook_reset(struct cli *c);
 enum cli_exit run_fsck(struct cli *c); /* verbs_store.c */
 enum cli_exit run_compact(struct cli *c);

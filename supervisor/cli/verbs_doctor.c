@@ -12,7 +12,6 @@
 #include "supervisor/machine/machine.h"
 
 #define DOCTOR_ANSWER_MS 8000 /* Flushes are measured. */
-#define BENCH_MS 5000
 #define BENCH_FLUSHES 100000
 #define NO_SHARD ((struct aba){0})
 

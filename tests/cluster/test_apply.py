@@ -99,7 +99,14 @@ def the_hands_work(c):
 
     refused = c.cli("drill", "leader-kill", A)
     same(refused.returncode, 4, f"a drill of a shard that is none for tests: {refused.stderr}")
+    pending = c.ask("shards", "show", A)["pending"]
+    check("no test shard" in c.run("bench", "submit", A, status=4).stderr, "a benchmark of a shard that is none for tests")
     c.apply(c.run("export").stdout.replace("    balanced: false\n", "    balanced: false\n    test: true\n"))
+    first, second = c.ask("bench", "submit", A, "--limit", 50), c.ask("bench", "submit", A, "--timeout", "200ms", "--clients", 2)
+    check(first["payments"] == 50 and 0 < first["p50_us"] <= first["p99_us"] <= first["max_us"], f"a benchmark: {first}")
+    check(second["took_ms"] >= 200 and second["payments_per_s"] > 0, f"one for a time: {second}")
+    same(c.ask("shards", "show", A)["pending"], dict(pending, entries=pending["entries"] + 50 + second["payments"]),
+         "what they left: each payment that they counted, and no cent")
     before = c.leader(A)
     drill = c.ask("drill", "leader-kill", A, "--ttl", "2s")
     same((drill["node"], drill["lost"]), (before.name, 0), f"a drill: {drill}")
