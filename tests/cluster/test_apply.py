@@ -107,6 +107,8 @@ def the_hands_work(c):
     check(second["took_ms"] >= 200 and second["payments_per_s"] > 0, f"one for a time: {second}")
     same(c.ask("shards", "show", A)["pending"], dict(pending, entries=pending["entries"] + 50 + second["payments"]),
          "what they left: each payment that they counted, and no cent")
+    top = next(row for row in c.ask("shards", "top")["shards"] if row["routing_number"] == A)
+    check(0 < top["p50_us"] <= top["p99_us"] and top["lag"] == 0, f"what its leader has measured: {top}")
     before = c.leader(A)
     drill = c.ask("drill", "leader-kill", A, "--ttl", "2s")
     same((drill["node"], drill["lost"]), (before.name, 0), f"a drill: {drill}")
