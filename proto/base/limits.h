@@ -138,6 +138,8 @@
 #define BACKUPS_KEPT_MAX 10000
 #define BACKUP_LOOK_MS 60000ll        /* whether it is time is looked at so often. */
 #define PLAN_MAX_BYTES (64u << 20)    /* Of a recovery: some hundred bytes a group. */
+#define PLAN_APPROVALS_MAX 16         /* Signatures under it, */
+#define SIGNER_CHAIN_MAX 8            /* and certificates of each: the signer's, and those up to the CA. */
 #define STORE_TRUSTED_MS 30000        /* After a look at all pages that found them whole. */
 #define KEPT_PIECE_BYTES (1u << 20)   /* Of a file's bytes in one record, written by one job. */
 #define KEPT_CHUNK_BYTES (256u << 10) /* And in one message. */

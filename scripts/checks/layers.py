@@ -49,7 +49,7 @@ ROOMS = [
     ("supervisor/machine", ["supervisor/machine/*"], ["supervisor/base", "supervisor/net", "supervisor/config"]),
     # Backups, and the way back after a majority is lost.
     ("supervisor/recover", ["supervisor/recover/*"],
-     ["supervisor/base", "supervisor/catalog", "supervisor/audit", "supervisor/config", "supervisor/node"]),
+     ["supervisor/base", "supervisor/net", "supervisor/catalog", "supervisor/audit", "supervisor/config", "supervisor/node"]),
     # The table as those see it who carry nothing out, and what is shown of rows.
     ("verbs' facts", ["supervisor/verbs/table.h", "supervisor/verbs/facts.c"], ["supervisor/base"]),
     ("views", ["supervisor/verbs/view*"], ["supervisor/base", "supervisor/audit", "verbs' facts"]),

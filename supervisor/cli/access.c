@@ -53,7 +53,9 @@ enum cli_exit cli_choose(struct cli *c)
     char why[512];
     enum sg_err err;
 
-    if (c->args.option[OPTION_DATA_DIR] != NULL || c->verb->kind == REQUEST_NONE ||
+    /* A verb that asks nobody needs a certificate only to sign with it. */
+    bool needs_none = c->verb->kind == REQUEST_NONE && c->verb->run != run_recover_approve;
+    if (c->args.option[OPTION_DATA_DIR] != NULL || needs_none ||
         (cluster == NULL && given(c, OPTION_CONNECT, "SHARDGATE_CONNECT") != NULL) || !config_path(path)) {
         return CLI_DONE;
     }

@@ -140,6 +140,7 @@ static const char *const examples[] = {
     "backup restore plan.json n1.sgbackup --config n1.yaml --reason \"fire in room 2\"",
     "recover collect --data-dir /var/lib/shardgate/n1 --out n1.sgbackup",
     "recover plan plan.json n1.sgbackup --reason \"n2 and n3 are lost\"",
+    "recover approve plan.json",
     "recover apply plan.json n1.sgbackup --config n1.yaml",
     "recover verify --data-dir /var/lib/shardgate/n1",
     "import achgateway config.yml --out imported",

@@ -479,6 +479,7 @@ static const struct column plan_groups[] = {
     {"MAY BE LOST", "may_be_lost", CELL_TEXT},
     {"WHY", "why", CELL_TEXT},
 };
+static const struct column approvals[] = {{"APPROVED BY", "by", CELL_TEXT}};
 static const struct column unasked[] = {
     {"GROUP", "group", CELL_TEXT},
     {"FILES", "files_unasked", CELL_NUMBER},
@@ -487,7 +488,8 @@ static const struct column unasked[] = {
 };
 const struct layout layout_backups = {false, {{"backups", NULL, COLUMNS(backups)}}, 1};
 const struct layout layout_backup_groups = {false, {{"groups", NULL, COLUMNS(backup_groups)}}, 1};
-const struct layout layout_plan = {true, {{"groups", "groups", COLUMNS(plan_groups)}}, 1};
+const struct layout layout_plan = {
+    true, {{"groups", "groups", COLUMNS(plan_groups)}, {"approvals", NULL, COLUMNS(approvals)}}, 2};
 const struct layout layout_unasked = {false, {{"groups", NULL, COLUMNS(unasked)}}, 1};
 const struct layout layout_rebalance = {
     false, {{"moves", NULL, COLUMNS(moves)}, {"nodes", "what each node leads", COLUMNS(loads)}}, 2};

@@ -163,6 +163,7 @@ enum cli_exit run_backup_verify(struct cli *c);
 enum cli_exit run_backup_restore(struct cli *c);
 enum cli_exit run_recover_collect(struct cli *c);
 enum cli_exit run_recover_plan(struct cli *c);
+enum cli_exit run_recover_approve(struct cli *c);
 enum cli_exit run_recover_apply(struct cli *c);
 enum cli_exit run_recover_verify(struct cli *c);
 enum cli_exit run_init(struct cli *c);              /* init.c */

@@ -19,6 +19,7 @@
 #include "supervisor/cli/verbs.h"
 #include "supervisor/config/key_file.h"
 #include "supervisor/config/node_config.h"
+#include "supervisor/recover/approval.h"
 #include "supervisor/recover/load.h"
 #include "supervisor/recover/plan.h"
 #include "supervisor/recover/refound.h"
@@ -387,6 +388,10 @@ static enum cli_exit show_refounded(const struct cli *c, const json_t *plan, con
                           "files_on_hold", (json_int_t)counts->files, "transfers_held",
                           (json_int_t)counts->transfers, "old_stores", counts->aside);
     CHECK(o != NULL);
+    if (counts->approved_by[0][0] != '\0') {
+        CHECK(json_object_set_new(o, "approved_by",
+                                  json_pack("[s,s]", counts->approved_by[0], counts->approved_by[1])) == 0);
+    }
     cli_show(c, o);
     json_decref(o);
     return CLI_DONE;
@@ -448,6 +453,46 @@ enum cli_exit run_backup_restore(struct cli *c)
 enum cli_exit run_recover_apply(struct cli *c)
 {
     return refound(c, false);
+}
+
+/* --- recover approve ------------------------------------------------------------------------------------------ */
+
+/* The old file stands until the new one is whole. */
+static enum cli_exit replace_plan(struct cli *c, const json_t *plan)
+{
+    const char *path = c->args.words[0];
+    const char *part = arena_printf(&c->arena, "%s" ARCHIVE_PART, path);
+    char *text = json_dumps(plan, JSON_INDENT(2));
+    CHECK(text != NULL);
+    (void)unlink(part); /* Of a try that ended half way. */
+    enum cli_exit status = cli_write_file(c, part, span_str(text));
+    free(text); /* jansson's own allocator. */
+    return status != CLI_DONE || rename(part, path) == 0
+               ? status
+               : cli_fail(c, CLI_FAILED, "%s: %s", path, strerror(errno));
+}
+
+enum cli_exit run_recover_approve(struct cli *c)
+{
+    json_t *plan = NULL;
+    char who[CALLER_SIZE];
+    char why[ARCHIVE_WHY_SIZE];
+    if (c->access.tls == NULL) {
+        return cli_fail(c, CLI_USAGE,
+                        "an approval is a signature: name the tool's configuration with your certificate by "
+                        "SHARDGATE_CONFIG, and its cluster by --cluster if SHARDGATE_CONNECT is set");
+    }
+    enum cli_exit status = read_plan(c, &plan);
+    if (status != CLI_DONE) {
+        return status;
+    }
+    enum sg_err err = approval_add(plan, c->access.tls, who, why, sizeof why);
+    status = err == SG_OK ? replace_plan(c, plan) : failed(c, err, why);
+    if (status == CLI_DONE) {
+        cli_show(c, plan); /* What he has signed, and who else has. */
+    }
+    json_decref(plan);
+    return status;
 }
 
 /* --- recover verify ------------------------------------------------------------------------------------------- */

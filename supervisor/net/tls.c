@@ -278,70 +278,106 @@ static int sign(gnutls_privkey_t key, gnutls_pubkey_t public, gnutls_x509_privke
     return rc;
 }
 
+bool tls_identity_certificate(const struct tls_identity *i, unsigned place, struct bytes *out)
+{
+    gnutls_datum_t der;
+    if (gnutls_certificate_get_crt_raw(i->credentials, 0, place, &der) < 0) {
+        return false;
+    }
+    bytes_append(out, der.data, der.size);
+    return true;
+}
+
+bool tls_identity_owner(const struct tls_identity *i, const char *cluster, char who[CALLER_SIZE])
+{
+    struct tls owner = {.wants_node = false};
+    gnutls_datum_t der;
+    (void)snprintf(owner.cluster, sizeof owner.cluster, "%s", cluster);
+    bool is_named =
+        gnutls_certificate_get_crt_raw(i->credentials, 0, 0, &der) >= 0 && name_of(&owner, &der) == 0;
+    (void)snprintf(who, CALLER_SIZE, "%s", owner.peer);
+    return is_named;
+}
+
 bool tls_identity_sign(const struct tls_identity *i, struct span data, struct bytes *signature,
                        struct bytes *certificate)
 {
     gnutls_x509_privkey_t own;
     gnutls_privkey_t key;
     gnutls_pubkey_t public;
-    gnutls_datum_t der;
     if (gnutls_certificate_get_x509_key(i->credentials, 0, &own) < 0) {
         return false;
     }
     mem_require(gnutls_privkey_init(&key) == 0);
     mem_require(gnutls_pubkey_init(&public) == 0);
     int rc = sign(key, public, own, data, signature);
-    rc = rc < 0 ? rc : gnutls_certificate_get_crt_raw(i->credentials, 0, 0, &der);
-    if (rc >= 0) {
-        bytes_append(certificate, der.data, der.size);
-    }
     gnutls_pubkey_deinit(public);
     gnutls_privkey_deinit(key);
     gnutls_x509_privkey_deinit(own);
-    return rc >= 0;
+    return rc >= 0 && tls_identity_certificate(i, 0, certificate);
 }
 
-/* It may have expired since. */
-static unsigned vouched(const struct tls_identity *i, gnutls_x509_crt_t crt)
+static unsigned vouched(const struct tls_identity *i, gnutls_x509_crt_t *chain, size_t count, unsigned flags)
 {
     gnutls_x509_trust_list_t trusted;
     unsigned status = GNUTLS_CERT_INVALID;
     gnutls_certificate_get_trust_list(i->credentials, &trusted);
-    int rc =
-        gnutls_x509_trust_list_verify_crt(trusted, &crt, 1, GNUTLS_VERIFY_DISABLE_TIME_CHECKS, &status, NULL);
+    int rc = gnutls_x509_trust_list_verify_crt(trusted, chain, (unsigned)count, flags, &status, NULL);
     return rc < 0 ? GNUTLS_CERT_INVALID : status;
+}
+
+static bool judge_signed(const struct tls_identity *i, const struct tls_signed *s, bool is_of_node,
+                         char who[CALLER_SIZE], char *why, size_t why_size)
+{
+    struct tls owner = {.wants_node = is_of_node};
+    gnutls_datum_t clear = datum_of(s->data);
+    gnutls_datum_t made = datum_of(s->signature);
+    gnutls_datum_t own = datum_of(s->chain[0]);
+    gnutls_x509_crt_t chain[SIGNER_CHAIN_MAX];
+    gnutls_pubkey_t key;
+    bool is_read = true;
+
+    CHECK(s->chain_count >= 1 && s->chain_count <= SIGNER_CHAIN_MAX);
+    for (size_t k = 0; k < s->chain_count; k++) {
+        gnutls_datum_t der = datum_of(s->chain[k]);
+        mem_require(gnutls_x509_crt_init(&chain[k]) == 0);
+        is_read = is_read && gnutls_x509_crt_import(chain[k], &der, GNUTLS_X509_FMT_DER) == 0;
+    }
+    mem_require(gnutls_pubkey_init(&key) == 0);
+    (void)snprintf(owner.cluster, sizeof owner.cluster, "%s", s->cluster);
+    is_read = is_read && gnutls_pubkey_import_x509(key, chain[0], 0) == 0;
+    /* What a node signed is a record, and its certificate may have expired since. */
+    unsigned flags = is_of_node ? GNUTLS_VERIFY_DISABLE_TIME_CHECKS : 0;
+    unsigned status = is_read ? vouched(i, chain, s->chain_count, flags) : 0;
+    if (!is_read) {
+        (void)refuse(&owner, "can't be read");
+    } else if (status != 0) {
+        (void)refuse(&owner, explain(status));
+    } else if (name_of(&owner, &own) == 0 &&
+               gnutls_pubkey_verify_data2(key, algorithm_of(key), 0, &clear, &made) < 0) {
+        (void)snprintf(owner.why, sizeof owner.why, "it is no signature of %s over this", owner.peer);
+    }
+    gnutls_pubkey_deinit(key);
+    for (size_t k = 0; k < s->chain_count; k++) {
+        gnutls_x509_crt_deinit(chain[k]);
+    }
+    (void)snprintf(who, CALLER_SIZE, "%s", owner.peer);
+    (void)snprintf(why, why_size, "%s", owner.why);
+    return owner.why[0] == '\0';
 }
 
 bool tls_identity_judges(const struct tls_identity *i, const char *cluster, struct span data,
                          struct span signature, struct span certificate, char who[CALLER_SIZE], char *why,
                          size_t why_size)
 {
-    struct tls owner = {.wants_node = true};
-    gnutls_datum_t der = datum_of(certificate);
-    gnutls_datum_t clear = datum_of(data);
-    gnutls_datum_t made = datum_of(signature);
-    gnutls_x509_crt_t crt;
-    gnutls_pubkey_t key;
+    const struct tls_signed s = {cluster, data, signature, {certificate}, 1};
+    return judge_signed(i, &s, true, who, why, why_size);
+}
 
-    mem_require(gnutls_x509_crt_init(&crt) == 0);
-    mem_require(gnutls_pubkey_init(&key) == 0);
-    (void)snprintf(owner.cluster, sizeof owner.cluster, "%s", cluster);
-    bool is_read = gnutls_x509_crt_import(crt, &der, GNUTLS_X509_FMT_DER) == 0 &&
-                   gnutls_pubkey_import_x509(key, crt, 0) == 0;
-    unsigned status = is_read ? vouched(i, crt) : 0;
-    if (!is_read) {
-        (void)refuse(&owner, "can't be read");
-    } else if (status != 0) {
-        (void)refuse(&owner, explain(status));
-    } else if (name_of(&owner, &der) == 0 &&
-               gnutls_pubkey_verify_data2(key, algorithm_of(key), 0, &clear, &made) < 0) {
-        (void)snprintf(owner.why, sizeof owner.why, "it is no signature of %s over this", owner.peer);
-    }
-    gnutls_pubkey_deinit(key);
-    gnutls_x509_crt_deinit(crt);
-    (void)snprintf(who, CALLER_SIZE, "%s", owner.peer);
-    (void)snprintf(why, why_size, "%s", owner.why);
-    return owner.why[0] == '\0';
+bool tls_identity_judges_person(const struct tls_identity *i, const struct tls_signed *s,
+                                char who[CALLER_SIZE], char *why, size_t why_size)
+{
+    return judge_signed(i, s, false, who, why, why_size);
 }
 
 /* --- A connection ---------------------------------------------------------------------------- */

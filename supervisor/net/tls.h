@@ -51,6 +51,22 @@ MUST_USE bool tls_identity_judges(const struct tls_identity *i, const char *clus
                                   struct span signature, struct span certificate, char who[CALLER_SIZE],
                                   char *why, size_t why_size);
 
+/* Appends the certificate (DER) at this place of the own chain, 0 being the own one. false: there is none. */
+MUST_USE bool tls_identity_certificate(const struct tls_identity *i, unsigned place, struct bytes *out);
+/* Whose the own certificate says that it is, "user/alice". false: of no user or service of this cluster. */
+MUST_USE bool tls_identity_owner(const struct tls_identity *i, const char *cluster, char who[CALLER_SIZE]);
+
+struct tls_signed {
+    const char *cluster;
+    struct span data, signature;
+    struct span chain[SIGNER_CHAIN_MAX]; /* DER, the signer's first. */
+    size_t chain_count;                  /* At least 1. */
+};
+/* Did a user or a service of this cluster sign data, by a certificate that the client port would take now? who and why as
+ * of tls_identity_judges(). */
+MUST_USE bool tls_identity_judges_person(const struct tls_identity *i, const struct tls_signed *s,
+                                         char who[CALLER_SIZE], char *why, size_t why_size);
+
 /* One connection. Belongs to one thread. */
 struct tls;
 

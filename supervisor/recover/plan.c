@@ -28,8 +28,6 @@ struct planning {
     struct archive_head *heads;
     struct bytes candidates; /* struct candidate */
     size_t archive;          /* That is being read. */
-    struct mem_kv *disk;     /* The catalog. */
-    struct kv kv;
     struct catalog_model *model;
     struct arena arena;
     char *why;
@@ -99,8 +97,7 @@ static enum sg_err read_archives(struct planning *p)
 
 static struct kv *want_catalog(void *impl, const struct archive_group *g)
 {
-    struct planning *p = impl;
-    return g->id == 0 ? &p->kv : NULL;
+    return g->id == 0 ? impl : NULL;
 }
 
 static enum sg_err catalog_is_there(void *impl, struct kv *kv, const struct archive_group *g, char *why,
@@ -112,6 +109,34 @@ static enum sg_err catalog_is_there(void *impl, struct kv *kv, const struct arch
     (void)why;
     (void)why_size;
     return SG_OK;
+}
+
+enum sg_err plan_read_catalog(const char *path, const struct keyring *keys, struct catalog_model *model,
+                              char *why, size_t why_size)
+{
+    static const struct load_events events = {.want = want_catalog, .loaded = catalog_is_there};
+    struct mem_kv *disk = mem_kv_new("catalog");
+    struct kv kv;
+    struct rows rows;
+    struct kv_txn *txn;
+
+    mem_kv_open(disk, &kv);
+    enum sg_err err = load_archive(path, keys, &events, &kv, why, why_size);
+    if (err == SG_OK) {
+        err = kv_begin(&kv, false, &txn);
+        if (err == SG_OK) {
+            rows_init(&rows, &kv, txn, 0);
+            err = catalog_model_load(model, &rows);
+            rows_release(&rows);
+            kv_abort(&kv, txn);
+        }
+        if (err != SG_OK) {
+            (void)snprintf(why, why_size, "the catalog can't be read: %s", kv_damage());
+        }
+    }
+    kv_close(&kv);
+    mem_kv_free(disk);
+    return err;
 }
 
 /* Two clusters may have one name, as production and its rehearsal do. */
@@ -139,26 +164,13 @@ static enum sg_err judge_identities(const struct planning *p)
 
 static enum sg_err read_catalog(struct planning *p)
 {
-    static const struct load_events events = {.want = want_catalog, .loaded = catalog_is_there};
     const struct candidate *c = best(p, 0);
-    struct rows rows;
-    struct kv_txn *txn;
     if (c == NULL) {
         return refuse(p, SG_REFUSED, "none of them has a catalog that can be read: it says who holds what");
     }
-    enum sg_err err = load_archive(p->o->paths[c->archive], p->o->keys, &events, p, p->why, p->why_size);
+    enum sg_err err = plan_read_catalog(p->o->paths[c->archive], p->o->keys, p->model, p->why, p->why_size);
     if (err != SG_OK) {
         return err;
-    }
-    err = kv_begin(&p->kv, false, &txn);
-    if (err == SG_OK) {
-        rows_init(&rows, &p->kv, txn, 0);
-        err = catalog_model_load(p->model, &rows);
-        rows_release(&rows);
-        kv_abort(&p->kv, txn);
-    }
-    if (err != SG_OK) {
-        return refuse(p, err, "the catalog can't be read: %s", kv_damage());
     }
     if (p->model->level.level < LEVEL_HOLDS || p->model->nodes_count < REPLICAS_MIN) {
         return refuse(
@@ -311,12 +323,13 @@ static enum sg_err groups_json(struct planning *p, json_t *list)
     return SG_OK;
 }
 
-/* Over all but the digest itself. */
+/* Over all but the digest itself, and the approvals, which are signatures of it. */
 static void digest_text(const json_t *plan, char out[2 * DIGEST_SIZE + 1])
 {
     json_t *rest =
         json_copy((json_t *)(uintptr_t)plan); /* jansson asks for it, and counts references only. */
     (void)json_object_del(rest, "digest");
+    (void)json_object_del(rest, "approvals");
     char *text = json_dumps(rest, JSON_COMPACT | JSON_SORT_KEYS);
     CHECK(text != NULL);
     const struct digest d = digest_of(span_str(text));
@@ -338,10 +351,11 @@ static enum sg_err write_plan(struct planning *p, json_t **out)
         return err;
     }
     CHECK(getrandom(random, sizeof random, 0) == (ssize_t)sizeof random);
-    json_t *plan = json_pack("{s:i,s:s,s:s,s:I,s:s,s:o,s:o,s:o}", "v", PLAN_VERSION, "id",
+    json_t *plan = json_pack("{s:i,s:s,s:s,s:I,s:s,s:b,s:o,s:o,s:o}", "v", PLAN_VERSION, "id",
                              hex_text(span_of(random, sizeof random), id), "cluster", p->heads[0].cluster,
-                             "made_ms", (json_int_t)p->o->now_ms, "reason", p->o->reason, "nodes",
-                             nodes_json(p), "backups", archives_json(p), "groups", groups);
+                             "made_ms", (json_int_t)p->o->now_ms, "reason", p->o->reason, "four_eyes",
+                             p->model->cluster.four_eyes != 0, "nodes", nodes_json(p), "backups",
+                             archives_json(p), "groups", groups);
     CHECK(plan != NULL);
     digest_text(plan, digest);
     CHECK(json_object_set_new(plan, "digest", json_string(digest)) == 0);
@@ -353,13 +367,9 @@ enum sg_err plan_make(const struct plan_options *o, json_t **out, char *why, siz
 {
     struct planning p = {
         .o = o, .model = catalog_model_new(), .arena = ARENA_INIT, .why = why, .why_size = why_size};
-    p.disk = mem_kv_new("catalog");
-    mem_kv_open(p.disk, &p.kv);
     enum sg_err err = read_archives(&p);
     err = err == SG_OK ? read_catalog(&p) : err;
     err = err == SG_OK ? write_plan(&p, out) : err;
-    kv_close(&p.kv);
-    mem_kv_free(p.disk);
     catalog_model_free(p.model);
     bytes_release(&p.candidates);
     arena_release(&p.arena);

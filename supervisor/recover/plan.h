@@ -24,7 +24,12 @@ MUST_USE enum sg_err plan_make(const struct plan_options *o, json_t **out, char 
 /* SG_INVALID, SG_REFUSED: it was changed. */
 MUST_USE enum sg_err plan_parse(struct span text, json_t **out, char *why, size_t why_size);
 
-/* "id", "cluster", "reason". */
+struct catalog_model;
+/* The catalog of one backup, into a new model. Errors of load_archive() and catalog_model_load(); why. */
+MUST_USE enum sg_err plan_read_catalog(const char *path, const struct keyring *keys,
+                                       struct catalog_model *model, char *why, size_t why_size);
+
+/* "id", "cluster", "reason", "digest". */
 const char *plan_text(const json_t *plan, const char *key);
 /* By id - 1. Returns how many nodes there ever were. Zeros: it was removed, or had not come yet. */
 size_t plan_identities(const json_t *plan, struct identity out[NODES_MAX]);

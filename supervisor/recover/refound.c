@@ -21,6 +21,7 @@
 #include "supervisor/catalog/catalog.h"
 #include "supervisor/node/identity.h"
 #include "supervisor/node/node.h"
+#include "supervisor/recover/approval.h"
 #include "supervisor/recover/load.h"
 #include "supervisor/recover/plan.h"
 
@@ -561,6 +562,7 @@ enum sg_err refound_node(const struct refound_options *o, struct refound_counts 
     enum sg_err err = judge_plan(r);
     err = err == SG_OK ? judge_archives(r) : err;
     err = err == SG_OK ? judge_directory(r) : err;
+    err = err == SG_OK ? approval_judge(o, out->approved_by, why, why_size) : err;
     err = err == SG_OK ? move_halves(r) : err;
     err = err == SG_OK ? open_lanes(r) : err;
     for (size_t i = 0; err == SG_OK && i < o->paths_count; i++) {

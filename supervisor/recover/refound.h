@@ -24,8 +24,10 @@ struct refound_counts {
     size_t groups;
     uint64_t files, transfers;          /* That wait for a person, who asks the bank. */
     char aside[ADDRESS_SIZE_MAX + 128]; /* Where the old stores are now; "": there were none. */
+    char approved_by[2][CALLER_SIZE];   /* "": the cluster asks for no second person. */
 };
-/* The node must be stopped. SG_REFUSED: the plan is not for this node, or was followed here already; SG_BUSY: the node runs;
+/* The node must be stopped. SG_REFUSED: the plan is not for this node, was followed here already, or lacks approvals
+ * (approval.h); SG_BUSY: the node runs;
  * SG_EXISTS: data_dir is in use. In these cases, and with any error of load_archive(), data_dir is as it was. why. */
 MUST_USE enum sg_err refound_node(const struct refound_options *o, struct refound_counts *out, char *why,
                                   size_t why_size);

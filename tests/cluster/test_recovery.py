@@ -86,6 +86,30 @@ def test_restore_and_recover():
         same(sent(bank), collections.Counter([first, waiting["id"], second, last["id"]]), "payments at the bank")
 
 
+def test_a_recovery_takes_two_persons():
+    with Cluster(tls=True) as c:
+        Bank(c, A)
+        c.start()
+        c.apply(settings(A))
+        c.init("--certificate", "user/bob")
+        c.apply("users:\n  admin: {roles: [admin]}\n  bob: {roles: [admin]}\nfour_eyes: [release]\n")
+        c.hashes_equal(A)
+        for node in c.nodes:
+            node.kill()
+        shutil.rmtree(c.nodes[0].dir)
+        shutil.rmtree(c.nodes[1].dir)
+        c.run("recover", "collect", "--data-dir", "n3", "--out", "n3.sgbackup")
+        check(c.ask("recover", "plan", "plan.json", "n3.sgbackup", "--reason", "fire")["four_eyes"], "the plan tells")
+        c.run("recover", "approve", "plan.json")
+        for verb in (("recover", "apply"), ("backup", "restore")):
+            refused = c.run(*verb, "plan.json", "n3.sgbackup", "--config", c.nodes[0].config, "--force", status=4)
+            check("only user/admin has" in refused.stderr, f"{verb} by one: {refused.stderr}")
+        check(not os.path.exists(c.nodes[0].dir), "a refusal has made a data directory")
+        c.run("recover", "approve", "plan.json", user="bob")
+        done = begin_anew(c, "recover", "apply", "plan.json", "n3.sgbackup")
+        same(done["approved_by"], ["user/admin", "user/bob"], "who has approved")
+
+
 def test_another_site():
     """All that votes burns; a node that only followed, elsewhere, has every payment."""
     with Cluster() as c:

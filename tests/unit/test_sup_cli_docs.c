@@ -114,8 +114,8 @@ static bool has_files(const struct printed *p)
 {
     for (int i = 1; i < p->count; i++) {
         const char *end = strrchr(p->words[i], '.');
-        bool is_file = end != NULL &&
-                       (strcmp(end, ".ach") == 0 || strcmp(end, ".yaml") == 0 || strcmp(end, ".jsonl") == 0);
+        bool is_file = end != NULL && (strcmp(end, ".ach") == 0 || strcmp(end, ".yaml") == 0 ||
+                                       strcmp(end, ".jsonl") == 0 || strcmp(end, ".json") == 0);
         if (p->words[i][0] == '/' || (is_file && access(p->words[i], R_OK) != 0)) {
             return false;
         }
