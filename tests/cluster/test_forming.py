@@ -51,7 +51,7 @@ def test_restarts_in_any_order():
             same(node.log_text().count("cluster.formed"), 1, f"foundings by {node.name}")
 
 
-def test_lost_disk_is_refused():
+def test_lost_disk():
     """A node with an empty directory must not vote under its old name; the
     others go on; the old directory makes it whole again."""
     with Cluster() as c:

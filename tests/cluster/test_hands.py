@@ -74,7 +74,7 @@ def test_time_is_that_of_the_command():
         print(f"        {MANY} shards without a quorum, --timeout 2s: {took:.1f} s; {done.stderr.strip()}")
 
 
-def test_each_figure_comes_from_who_knows_it():
+def test_no_cluster_view():
     numbers = [routing_number(i) for i in range(6)]
     with Cluster() as c:
         for aba in numbers:

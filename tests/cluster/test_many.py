@@ -27,7 +27,7 @@ def all_led(c):
     return done["shards"] == {"total": SHARDS, "without_leader": 0}
 
 
-def test_thousand_idle_shards():
+def test_idle_cost():
     numbers = [routing_number(100 + i) for i in range(SHARDS)]
     with Cluster() as c:
         c.start()

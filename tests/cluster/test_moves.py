@@ -101,7 +101,7 @@ def deed(c, rng):
                        [("drain", node.name, "--reason", "a test"), ("undrain", node.name)]])
 
 
-def test_hands_while_nodes_die():
+def test_half_done_moves():
     """Moves, drains, lanes and a replacement: nothing is lost, nothing goes twice, every operation ends."""
     print(f"        seed {SEED}", flush=True)
     rng = random.Random(SEED)

@@ -142,7 +142,7 @@ static void what_cannot_be_is_refused(void **state)
 }
 
 /* G9: who hears nothing does not become a voter. */
-static void only_who_has_caught_up_is_promoted(void **state)
+static void adding_a_member_breaks_quorum(void **state)
 {
     (void)state;
     size_t leader;
@@ -514,7 +514,7 @@ int main(void)
         cmocka_unit_test(a_replica_moves),
         cmocka_unit_test(one_that_joined_starts_again),
         cmocka_unit_test(what_cannot_be_is_refused),
-        cmocka_unit_test(only_who_has_caught_up_is_promoted),
+        cmocka_unit_test(adding_a_member_breaks_quorum),
         cmocka_unit_test(a_group_joins_once),
         cmocka_unit_test(a_leader_is_moved_away),
         cmocka_unit_test(who_only_listens_has_all_and_does_not_count),

@@ -88,7 +88,8 @@ static void a_vanished_row_stays_missed(void **state)
     rig_free(r);
 }
 
-static void counting_misses_it(void **state)
+/* A row that nobody reads is missed by the next count. */
+static void late_corruption(void **state)
 {
     (void)state;
     struct rig *r = rig_new(3);
@@ -162,7 +163,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(apply_carries_it_on),         cmocka_unit_test(an_old_row_gets_one),
-        cmocka_unit_test(a_vanished_row_stays_missed), cmocka_unit_test(counting_misses_it),
+        cmocka_unit_test(a_vanished_row_stays_missed), cmocka_unit_test(late_corruption),
         cmocka_unit_test(counting_beside_changes),     cmocka_unit_test(counting_misses_the_applied_row),
     };
     hash_init();

@@ -99,6 +99,22 @@ static void columns_are_aligned(void **state)
     json_decref(rows);
 }
 
+/* Whatever a bank or a client has written, a row is one line of -o wide, and nothing of it is cut. */
+static void tables_that_break_scripts(void **state)
+{
+    static const struct column columns[] = {
+        {"NAME", "name", CELL_TEXT}, {"DIGEST", "digest", CELL_DIGEST}, {"WHY", "why", CELL_TEXT}};
+    json_t *rows = load("[{\"name\":\"a\\nb\\tc\",\"digest\":\"" SIXTY "\",\"why\":\"" SIXTY " " SIXTY "\"},"
+                        "{\"name\":\"\",\"digest\":null}]");
+    struct bytes out = BYTES_NONE;
+    (void)state;
+    table_render(columns, ROWS(columns), rows, false, 0, &out);
+    assert_text(&out, "no line more, and no field less",
+                "a?b?c  " SIXTY "  " SIXTY " " SIXTY "\n"
+                "-      -                                                             -\n");
+    json_decref(rows);
+}
+
 static void no_rows_are_the_heads_alone(void **state)
 {
     static const struct column columns[] = {{"A", "a", CELL_TEXT}, {"B", "b", CELL_NUMBER}};
@@ -198,6 +214,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(cells),
         cmocka_unit_test(columns_are_aligned),
+        cmocka_unit_test(tables_that_break_scripts),
         cmocka_unit_test(no_rows_are_the_heads_alone),
         cmocka_unit_test(a_rare_column_needs_a_row_that_has_it),
         cmocka_unit_test(a_record_shows_its_fields),

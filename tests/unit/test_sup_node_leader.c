@@ -38,7 +38,8 @@ static bool drop_of(void *arg, size_t from, size_t to, struct span frame)
     return from != *(size_t *)arg;
 }
 
-static void leadership_waits_for_a_late_target(void **state)
+/* A target that is silent is named as that, and one that is late is waited for. */
+static void unknown_transfer_outcome(void **state)
 {
     (void)state;
     struct node_world *w = node_check_serving(1);
@@ -302,7 +303,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(leadership_moves_when_asked),
-        cmocka_unit_test(leadership_waits_for_a_late_target),
+        cmocka_unit_test(unknown_transfer_outcome),
         cmocka_unit_test(leadership_stays_near_a_cutoff),
         cmocka_unit_test(leadership_stays_while_a_file_is_made),
         cmocka_unit_test(leadership_stays_while_a_file_goes_to_the_bank),

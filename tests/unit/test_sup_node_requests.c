@@ -165,7 +165,7 @@ static void damaged_rows_are_rebuilt(void **state)
 }
 
 /* Nothing is wrong with the transfer, and it goes on by itself once there is room. */
-static void a_leader_without_room_takes_nothing(void **state)
+static void full_disk(void **state)
 {
     (void)state;
     struct node_world *w = node_check_serving(1);
@@ -582,7 +582,7 @@ int main(void)
         cmocka_unit_test(a_minority_says_so_in_time),
         cmocka_unit_test(a_damaged_replica_passes_requests_on),
         cmocka_unit_test(damaged_rows_are_rebuilt),
-        cmocka_unit_test(a_leader_without_room_takes_nothing),
+        cmocka_unit_test(full_disk),
         cmocka_unit_test(an_unreadable_catalog_is_not_an_empty_one),
         cmocka_unit_test(repeats_what_may_be_repeated),
         cmocka_unit_test(goes_on_without_a_silent_leader),

@@ -38,7 +38,7 @@ static void status_without_a_quorum_is_short(void **state)
 }
 
 /* Two of five: the cluster has a majority, and one shard has none. Who is asked need not hold it. */
-static void status_tells_of_a_shard_without_a_majority(void **state)
+static void quorum_loss(void **state)
 {
     (void)state;
     struct node_world *w = node_check_formed(5, 1);
@@ -366,7 +366,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(status_without_a_quorum_is_short),
-        cmocka_unit_test(status_tells_of_a_shard_without_a_majority),
+        cmocka_unit_test(quorum_loss),
         cmocka_unit_test(a_node_that_is_back_is_known_at_once),
         cmocka_unit_test(three_leave_together_at_once),
         cmocka_unit_test(a_shard_that_cannot_be_opened_is_counted),

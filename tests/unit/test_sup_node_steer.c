@@ -129,7 +129,7 @@ static void somebody_must_be_left_to_lead(void **state)
 }
 
 /* The catalog does not go to another drained node, and it is not said to be on its way. */
-static void a_drained_node_says_what_it_can_give_to_nobody(void **state)
+static void drain_that_leaves_leaders(void **state)
 {
     (void)state;
     struct node_world *w = serving("");
@@ -299,7 +299,7 @@ static void who_is_preferred_while_the_first_is_away(void **state)
 }
 
 /* Ten minutes of waiting here are none of staying there. */
-static void who_never_stays_is_not_brought_there_more_often(void **state)
+static void flapping_balancer(void **state)
 {
     (void)state;
     static const struct {
@@ -326,7 +326,7 @@ static void who_never_stays_is_not_brought_there_more_often(void **state)
 }
 
 /* Nobody has said where: after a restart a node gets its part, and then all stays as it is put. */
-static void leaders_are_spread_after_a_restart(void **state)
+static void skew_after_restart(void **state)
 {
     (void)state;
     struct node_world *w = node_check_formed(3, 1);
@@ -399,11 +399,14 @@ static void slow_is_who_is_slow_for_long(void **state)
 }
 
 /* It answers in time that it lives, and all that it leads waits for its disk. */
-static void who_waits_for_his_disk_leads_no_more(void **state)
+static void slow_node(void **state)
 {
     struct transfer t = node_world_transfer("a", ABA_A);
-    const struct request pay = {
-        .kind = REQUEST_SUBMIT, .transfers = &t, .transfers_count = 1, .timeout_ms = 30000};
+    const struct request pay = {.kind = REQUEST_SUBMIT,
+                                .routing_number = {ABA_A},
+                                .transfers = &t,
+                                .transfers_count = 1,
+                                .timeout_ms = 30000};
     (void)state;
     struct node_world *w = node_check_serving(1);
     size_t leader = node_world_leader(w, ABA_A, 1);
@@ -413,7 +416,7 @@ static void who_waits_for_his_disk_leads_no_more(void **state)
     assert_int_equal(node_world_leader(w, ABA_A, 1), leader);
     node_world_advance(w, 5000);
     assert_int_not_equal(node_world_leader(w, ABA_A, 1), leader);
-    assert_int_equal(node_world_answers(w, call), 1);
+    node_check_ok(node_world_answer(w, call));
     const struct reply *r = node_world_verb(w, leader, REQUEST_STATUS, 0, NULL);
     assert_true(node_check_has(r->json, "\"kind\":\"slow\""));
     r = node_world_verb(w, (leader + 1) % 3, REQUEST_EVENTS, ABA_A, NULL);
@@ -489,7 +492,7 @@ int main(void)
         cmocka_unit_test(a_drained_node_leads_nothing),
         cmocka_unit_test(a_new_shard_is_not_led_by_a_drained_node),
         cmocka_unit_test(somebody_must_be_left_to_lead),
-        cmocka_unit_test(a_drained_node_says_what_it_can_give_to_nobody),
+        cmocka_unit_test(drain_that_leaves_leaders),
         cmocka_unit_test(leadership_goes_to_no_drained_node_for_want_of_another),
         cmocka_unit_test(a_drain_waits_for_a_cutoff),
         cmocka_unit_test(a_drain_waits_for_no_bank_that_is_down),
@@ -497,12 +500,12 @@ int main(void)
         cmocka_unit_test(a_pin_to_who_lost_his_replica_counts_for_nothing),
         cmocka_unit_test(who_loses_his_replica_is_given_nothing),
         cmocka_unit_test(who_is_preferred_while_the_first_is_away),
-        cmocka_unit_test(who_never_stays_is_not_brought_there_more_often),
-        cmocka_unit_test(leaders_are_spread_after_a_restart),
+        cmocka_unit_test(flapping_balancer),
+        cmocka_unit_test(skew_after_restart),
         cmocka_unit_test(a_node_tells_whom_it_needs),
         cmocka_unit_test(a_leader_tells_how_long_submissions_take),
         cmocka_unit_test(slow_is_who_is_slow_for_long),
-        cmocka_unit_test(who_waits_for_his_disk_leads_no_more),
+        cmocka_unit_test(slow_node),
         cmocka_unit_test(who_is_slow_is_relieved_ever_less_often),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
