@@ -264,7 +264,18 @@ static void put_words(struct bytes *line, struct span text, size_t room, struct 
     }
 }
 
-#define LAST_WIDTH_MIN 24 /* A narrower last column would be a ribbon: it is wider than the line then. */
+#define LAST_WIDTH_MIN 24 /* A narrower last column would be a ribbon. */
+#define BELOW_INDENT 4
+
+/* The text of the last column, which begins where line ends. */
+static void put_last(struct bytes *line, struct span text, size_t width, struct bytes *out)
+{
+    if (line->n + LAST_WIDTH_MIN > width && line->n + text.n > width) {
+        end_line(line, out);
+        pad(line, BELOW_INDENT);
+    }
+    put_words(line, text, width > line->n ? width - line->n : 0, out);
+}
 
 static bool is_in_any(const json_t *rows, const char *key)
 {
@@ -287,7 +298,6 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
     size_t shown_count = 0;
     struct bytes line = BYTES_NONE;
     struct bytes cell = BYTES_NONE;
-    size_t before = 0; /* Of the last column. */
     size_t i;
     json_t *row;
 
@@ -299,7 +309,6 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
     }
     for (size_t k = 0; k < shown_count; k++) {
         widths[k] = width_of(shown[k], rows, width > 0, &cell);
-        before += k + 1 < shown_count ? widths[k] + strlen(GAP) : 0;
         pad(&line, k == 0 ? 0 : strlen(GAP));
         put(&line, span_str(shown[k]->head), widths[k], is_right(shown[k]));
     }
@@ -314,8 +323,8 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
                          (shown[k]->kind == CELL_TEXT || shown[k]->kind == CELL_LIST);
             cell_of(shown[k], row, width > 0, &cell);
             pad(&line, k == 0 ? 0 : strlen(GAP));
-            if (wraps && before + LAST_WIDTH_MIN <= width) {
-                put_words(&line, span_bytes(&cell), width - before, out);
+            if (wraps) {
+                put_last(&line, span_bytes(&cell), width, out);
             } else {
                 put(&line, span_bytes(&cell), widths[k], is_right(shown[k]));
             }

@@ -39,7 +39,8 @@ struct column {
 /* A line of heads (if heads), then one for each object of rows. width: what a line
  * may have; 0: no limit. With a limit the columns that are wide are left out, and a
  * text in the last column goes on in further lines below its beginning, broken at
- * blanks, but never within '...', which people paste. */
+ * blanks, but never within '...', which people paste. Where the other columns leave it
+ * next to no room, a text that does not fit stands below its row, indented. */
 void table_render(const struct column *columns, size_t count, const json_t *rows, bool heads, size_t width,
                   struct bytes *out);
 

@@ -3,6 +3,7 @@
 import collections
 import concurrent.futures
 import os
+import re
 import shutil
 
 from bank import Bank, Ledger, Payments
@@ -191,6 +192,10 @@ def test_one_shard_into_the_running_cluster():
             payments.go_on()
         same((state(c, first), state(c, waiting[0]["id"])), ("in_file", "held"), "payments after the restore")
         c.hashes_equal(A)
+        # Terms, indexes and cursors have ten digits and more from now on.
+        for words in (("hash", A), ("replica", "list", A), ("events", A, "--tail", 2000), ("log", "dump", A)):
+            same([line for line in c.run(*words).stdout.splitlines() if len(line) > 100], [], f"wide lines of {words}")
+        check(re.search("[0-9a-f]{64}", c.run("hash", A, "-o", "wide").stdout), "-o wide has the whole digest")
 
         # One of the lost machines was only off.
         n5.start()

@@ -202,6 +202,14 @@ static void a_table_fits_its_width(void **state)
                                              "      'shardgate ping tcp://127.0.0.1:7431' there\n"
                                              "a     short\n");
     bytes_clear(&out);
+    table_render(columns, ROWS(columns), rows, true, 25, &out);
+    assert_text(&out, "without room beside its row, and a command is never broken",
+                "KIND  TEXT\n"
+                "node\n"
+                "    does not answer: try\n"
+                "    'shardgate ping tcp://127.0.0.1:7431'\n"
+                "    there\n"
+                "a     short\n");
     table_render(columns, ROWS(columns), rows, true, 0, &out);
     bytes_append(&out, "", 1);
     assert_non_null(strstr((const char *)out.p, "node  77  does not answer: try 'shardgate ping"));
