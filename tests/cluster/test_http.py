@@ -16,6 +16,7 @@ PROMTOOL = os.path.join(os.environ.get("SHARDGATE_CACHE", "/var/cache/shardgate"
 
 # Of a node that leads a routing number whose first file is at the bank, in clear.
 FIGURES = """shardgate_build_info shardgate_start_time_seconds shardgate_node_up shardgate_quorum shardgate_leaders shardgate_replicas
+    shardgate_replicas_asleep
     shardgate_replicas_stopped shardgate_loop_turn_seconds shardgate_writer_job_seconds shardgate_commit_seconds shardgate_journal_seconds
     shardgate_clock_offset_seconds shardgate_store_free_bytes shardgate_requests_waiting shardgate_shards_without_leader
     shardgate_led_pending_entries shardgate_led_pending_cents shardgate_led_holds shardgate_led_late shardgate_led_lag_entries

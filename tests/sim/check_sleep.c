@@ -46,7 +46,8 @@ void check_sleep(struct sim *s)
             const char *why = g != NULL && group_is_asleep(g) ? reason(s, g, number) : NULL;
             r->overslept_us = why == NULL ? 0 : r->overslept_us != 0 ? r->overslept_us : s->now_us;
             if (why != NULL && s->now_us - r->overslept_us > 1000 * (s->plan.election_ms + LATE_MS)) {
-                sim_fail(s, "L-6", "group %" PRIu64 " sleeps on at %s, though %s", g->o.id, s->hosts[i].name, why);
+                sim_fail(s, "L-6", "group %" PRIu64 " sleeps on at %s, though %s", g->o.id, s->hosts[i].name,
+                         why);
             }
         }
     }
