@@ -120,9 +120,11 @@
 #define INBOUND_QUEUE_MAX_BYTES (64u << 20) /* Received and not yet looked at; above it nothing is read. */
 #define INBOUND_TURN_BYTES (256u << 10)     /* Of them, looked at in one turn of a loop. */
 #define PLACING_CHANGES_MAX 128             /* Of the catalog by operations that go on, in one command. */
-#define PLACINGS_TOLD_MAX 256 /* Groups of whose replicas one heartbeat tells; the others follow. */
-#define OPERATIONS_MAX 256    /* In the catalog; ended ones make room for new ones. */
-#define RECONNECT_MIN_MS 50   /* Between nodes. */
+#define PLACINGS_TOLD_MAX 256     /* Groups of whose replicas one heartbeat tells; the others follow. */
+#define OPERATIONS_MAX 256        /* In the catalog; ended ones make room for new ones. */
+#define ESTIMATE_STALLED_MS 10000 /* Of an operation that has not moved for so long no time left is told, */
+#define ESTIMATE_MAX_MS (30 * 86400000ull) /* and never a longer one than this. */
+#define RECONNECT_MIN_MS 50                /* Between nodes. */
 #define RECONNECT_MAX_MS 500
 
 /* --- Store -------------------------------------------------------------- */
@@ -138,6 +140,8 @@
 #define BACKUPS_KEPT_MAX 10000
 #define BACKUP_LOOK_MS 60000ll        /* whether it is time is looked at so often. */
 #define PLAN_MAX_BYTES (64u << 20)    /* Of a recovery: some hundred bytes a group. */
+#define PLAN_APPROVALS_MAX 16         /* Signatures under it, */
+#define SIGNER_CHAIN_MAX 8            /* and certificates of each: the signer's, and those up to the CA. */
 #define STORE_TRUSTED_MS 30000        /* After a look at all pages that found them whole. */
 #define KEPT_PIECE_BYTES (1u << 20)   /* Of a file's bytes in one record, written by one job. */
 #define KEPT_CHUNK_BYTES (256u << 10) /* And in one message. */
@@ -670,6 +674,13 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define FLUSH_SLOW_US 20000
 #define FLUSH_UNREAL_US 50 /* Faster than the disks that people have. */
 #define BACKUP_OLD_DAYS 7
+
+#define SUBMIT_TIMES_MS 2000       /* A shard's quantiles are of the submissions of so long, */
+#define SUBMIT_TIMES_IDLE_MS 10000 /* and are forgotten, with their memory, when it had none for so long. */
+
+#define BENCH_MS 5000         /* A benchmark runs for so long, unless somebody says otherwise, */
+#define BENCH_CLIENTS 8       /* with so many submissions at a time, */
+#define BENCH_PAYMENTS 100000 /* and leaves no more payments behind. */
 
 #define DRILL_MS 5000 /* A test shard's leader is away for so long, unless somebody says otherwise. */
 #define DRILL_MAX_MS 60000

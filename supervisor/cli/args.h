@@ -26,7 +26,8 @@
     X(OPTION_TIMEOUT, "timeout", 0, "TIME", "how long to try, like 500ms, 10s or 2m (default: 10s)")         \
     X(OPTION_HELP, "help", 'h', NULL, "what the verb does")                                                  \
     X(OPTION_SHARD, "shard", 0, "ABA", "the routing number")                                                 \
-    X(OPTION_LIMIT, "limit", 0, "ROWS", "how many rows at most (default: all)")                              \
+    X(OPTION_LIMIT, "limit", 0, "ROWS",                                                                      \
+      "how many rows at most (default: all); bench submit: payments (default: 100000)")                      \
     X(OPTION_FROM, "from", 0, "N",                                                                           \
       "start behind this cursor, or at this log index; or the node to move from")                            \
     X(OPTION_TO, "to", 0, "N", "end at this log index; or the node to move to")                              \
@@ -38,6 +39,7 @@
     X(OPTION_STREAM, "stream", 0, "NAME", "the way of this stream alone")                                    \
     X(OPTION_ADDRESS, "address", 0, "ADDR", "where a node listens for the others, like tcp://HOST:7410")     \
     X(OPTION_CLIENT, "client", 0, "ADDR", "where it listens for clients (default: the port behind that)")    \
+    X(OPTION_CLIENTS, "clients", 0, "N", "so many submissions at a time, up to 64 (default: 8)")             \
     X(OPTION_ZONE, "zone", 0, "NAME", "what fails with a node, like a rack: replicas are spread over zones") \
     X(OPTION_STANDBY, "standby", 0, NULL, "on another site: it follows everything, and votes nowhere")       \
     X(OPTION_ARCHIVE, "archive", 0, "DIR", "read what 'shardgate export --out' wrote")                       \
@@ -53,6 +55,8 @@
     X(OPTION_DRY_RUN, "dry-run", 0, NULL, "say what would change, and change nothing")                       \
     X(OPTION_CHECK, "check", 0, NULL,                                                                        \
       "status: exit with 7 when the cluster is degraded; apply: judge the file alone, without a cluster")    \
+    X(OPTION_SERVER_SIDE, "server-side", 0, NULL,                                                            \
+      "let the running cluster judge the file; changes nothing, and needs the role read alone")              \
     X(OPTION_ALLOW, "allow", 0, "retire", "let routing numbers take no new payments any more")               \
     X(OPTION_LIKE, "like", 0, "ABA", "a routing number whose settings it gets")                              \
     X(OPTION_ENDPOINT, "endpoint", 0, "NAME", "where its files go")                                          \

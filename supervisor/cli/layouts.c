@@ -76,7 +76,9 @@ static const struct column operations[] = {
     {"ENDED", "ended", CELL_TIME, true},
     {"GROUPS", "groups", CELL_NUMBER, true},
     {"DONE", "groups_done", CELL_NUMBER, true},
-    {"LEFT", "entries_left", CELL_NUMBER, true},
+    {"ENTRIES LEFT", "entries_left", CELL_NUMBER, true},
+    {"BYTES LEFT", "bytes_left", CELL_NUMBER, true},
+    {"TIME LEFT", "time_left_ms", CELL_DURATION},
     {"BY", "by", CELL_TEXT, true},
     {"REASON", "reason", CELL_TEXT, true},
     {"PROGRESS", "progress", CELL_TEXT},
@@ -264,7 +266,7 @@ static const struct column records[] = {
 static const struct column hashes[] = {
     {"SHARD", "routing_number", CELL_TEXT}, {"NODE", "node", CELL_TEXT},
     {"RESULT", "result", CELL_TEXT},        {"APPLIED", "applied_index", CELL_NUMBER},
-    {"DIGEST", "digest", CELL_TEXT},        {"WHY", "why", CELL_TEXT, .is_rare = true},
+    {"DIGEST", "digest", CELL_DIGEST},      {"WHY", "why", CELL_TEXT, .is_rare = true},
 };
 static const struct column endpoints[] = {
     {"ENDPOINT", "name", CELL_TEXT},
@@ -431,10 +433,16 @@ static const struct column versions[] = {
 };
 static const struct column groups[] = {{"SHARD", "group", CELL_TEXT}, {"WHY", "why", CELL_TEXT}};
 static const struct column top[] = {
-    {"SHARD", "routing_number", CELL_TEXT},        {"LEADER", "leader", CELL_TEXT},
-    {"PAYMENTS/S", "payments_per_s", CELL_NUMBER}, {"ENTRIES/S", "entries_per_s", CELL_NUMBER},
-    {"SHARE %", "share_percent", CELL_NUMBER},     {"PENDING", "pending", CELL_NUMBER},
-    {"QUEUED BYTES", "queue_bytes", CELL_NUMBER},
+    {"SHARD", "routing_number", CELL_TEXT},
+    {"LEADER", "leader", CELL_TEXT},
+    {"PAYMENTS/S", "payments_per_s", CELL_NUMBER},
+    {"ENTRIES/S", "entries_per_s", CELL_NUMBER},
+    {"SHARE %", "share_percent", CELL_NUMBER},
+    {"P50_US", "p50_us", CELL_NUMBER},
+    {"P99_US", "p99_us", CELL_NUMBER},
+    {"LAG", "lag", CELL_NUMBER},
+    {"PENDING", "pending", CELL_NUMBER},
+    {"QUEUED", "queue_bytes", CELL_NUMBER},
 };
 static const struct column moves[] = {
     {"SHARD", "routing_number", CELL_TEXT},
@@ -471,6 +479,7 @@ static const struct column plan_groups[] = {
     {"MAY BE LOST", "may_be_lost", CELL_TEXT},
     {"WHY", "why", CELL_TEXT},
 };
+static const struct column approvals[] = {{"APPROVED BY", "by", CELL_TEXT}};
 static const struct column unasked[] = {
     {"GROUP", "group", CELL_TEXT},
     {"FILES", "files_unasked", CELL_NUMBER},
@@ -479,7 +488,8 @@ static const struct column unasked[] = {
 };
 const struct layout layout_backups = {false, {{"backups", NULL, COLUMNS(backups)}}, 1};
 const struct layout layout_backup_groups = {false, {{"groups", NULL, COLUMNS(backup_groups)}}, 1};
-const struct layout layout_plan = {true, {{"groups", "groups", COLUMNS(plan_groups)}}, 1};
+const struct layout layout_plan = {
+    true, {{"groups", "groups", COLUMNS(plan_groups)}, {"approvals", NULL, COLUMNS(approvals)}}, 2};
 const struct layout layout_unasked = {false, {{"groups", NULL, COLUMNS(unasked)}}, 1};
 const struct layout layout_rebalance = {
     false, {{"moves", NULL, COLUMNS(moves)}, {"nodes", "what each node leads", COLUMNS(loads)}}, 2};

@@ -41,6 +41,19 @@ static void money(json_int_t cents, struct bytes *out)
     bytes_printf(out, "%s%" PRIu64 ".%02" PRIu64, cents < 0 ? "-" : "", n / 100, n % 100);
 }
 
+/* Rounded up: what is not over has a second left. */
+static void duration(json_int_t ms, struct bytes *out)
+{
+    uint64_t s = ms > 0 ? ((uint64_t)ms + 999) / 1000 : 0;
+    if (s < 60) {
+        bytes_printf(out, "%" PRIu64 "s", s);
+    } else if (s < 3600) {
+        bytes_printf(out, "%" PRIu64 "m%02" PRIu64 "s", s / 60, s % 60);
+    } else {
+        bytes_printf(out, "%" PRIu64 "h%02" PRIu64 "m", s / 3600, s / 60 % 60);
+    }
+}
+
 static bool number_at(const char *text, size_t n, int *out)
 {
     *out = 0;
@@ -141,6 +154,8 @@ void table_cell(const json_t *value, enum cell_kind kind, struct bytes *out)
         table_clean(span_of(json_string_value(value), json_string_length(value)), out);
     } else if (json_is_integer(value) && kind == CELL_CENTS) {
         money(json_integer_value(value), out);
+    } else if (json_is_integer(value) && kind == CELL_DURATION) {
+        duration(json_integer_value(value), out);
     } else if (json_is_boolean(value)) {
         bytes_printf(out, "%s", json_is_true(value) ? "yes" : "no");
     } else {
@@ -187,7 +202,17 @@ static void end_line(struct bytes *line, struct bytes *out)
     bytes_clear(line);
 }
 
-static size_t width_of(const struct column *c, const json_t *rows, struct bytes *scratch)
+/* In place of what out holds. */
+static void cell_of(const struct column *c, const json_t *row, bool is_limited, struct bytes *out)
+{
+    bytes_clear(out);
+    table_cell(value_at(row, c->key), c->kind, out);
+    if (is_limited && c->kind == CELL_DIGEST && out->n > TABLE_DIGEST_SIZE) {
+        out->n = TABLE_DIGEST_SIZE;
+    }
+}
+
+static size_t width_of(const struct column *c, const json_t *rows, bool is_limited, struct bytes *scratch)
 {
     size_t width = strlen(c->head);
     size_t i;
@@ -195,8 +220,7 @@ static size_t width_of(const struct column *c, const json_t *rows, struct bytes 
 
     json_array_foreach(rows, i, row)
     {
-        bytes_clear(scratch);
-        table_cell(value_at(row, c->key), c->kind, scratch);
+        cell_of(c, row, is_limited, scratch);
         width = scratch->n > width ? scratch->n : width;
     }
     return width;
@@ -204,7 +228,7 @@ static size_t width_of(const struct column *c, const json_t *rows, struct bytes 
 
 static bool is_right(const struct column *c)
 {
-    return c->kind == CELL_NUMBER || c->kind == CELL_CENTS;
+    return c->kind == CELL_NUMBER || c->kind == CELL_CENTS || c->kind == CELL_DURATION;
 }
 
 #define COLUMNS_COUNT 32
@@ -240,7 +264,18 @@ static void put_words(struct bytes *line, struct span text, size_t room, struct 
     }
 }
 
-#define LAST_WIDTH_MIN 24 /* A narrower last column would be a ribbon: it is wider than the line then. */
+#define LAST_WIDTH_MIN 24 /* A narrower last column would be a ribbon. */
+#define BELOW_INDENT 4
+
+/* The text of the last column, which begins where line ends. */
+static void put_last(struct bytes *line, struct span text, size_t width, struct bytes *out)
+{
+    if (line->n + LAST_WIDTH_MIN > width && line->n + text.n > width) {
+        end_line(line, out);
+        pad(line, BELOW_INDENT);
+    }
+    put_words(line, text, width > line->n ? width - line->n : 0, out);
+}
 
 static bool is_in_any(const json_t *rows, const char *key)
 {
@@ -263,7 +298,6 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
     size_t shown_count = 0;
     struct bytes line = BYTES_NONE;
     struct bytes cell = BYTES_NONE;
-    size_t before = 0; /* Of the last column. */
     size_t i;
     json_t *row;
 
@@ -274,8 +308,7 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
         }
     }
     for (size_t k = 0; k < shown_count; k++) {
-        widths[k] = width_of(shown[k], rows, &cell);
-        before += k + 1 < shown_count ? widths[k] + strlen(GAP) : 0;
+        widths[k] = width_of(shown[k], rows, width > 0, &cell);
         pad(&line, k == 0 ? 0 : strlen(GAP));
         put(&line, span_str(shown[k]->head), widths[k], is_right(shown[k]));
     }
@@ -288,11 +321,10 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
         for (size_t k = 0; k < shown_count; k++) {
             bool wraps = width > 0 && k + 1 == shown_count &&
                          (shown[k]->kind == CELL_TEXT || shown[k]->kind == CELL_LIST);
-            bytes_clear(&cell);
-            table_cell(value_at(row, shown[k]->key), shown[k]->kind, &cell);
+            cell_of(shown[k], row, width > 0, &cell);
             pad(&line, k == 0 ? 0 : strlen(GAP));
-            if (wraps && before + LAST_WIDTH_MIN <= width) {
-                put_words(&line, span_bytes(&cell), width - before, out);
+            if (wraps) {
+                put_last(&line, span_bytes(&cell), width, out);
             } else {
                 put(&line, span_bytes(&cell), widths[k], is_right(shown[k]));
             }

@@ -26,6 +26,7 @@
 
 struct lane;
 struct lane_loading;
+struct lane_times;
 
 #define LANE_GUESTS (AUDIT_GROUP + 1) /* No routing numbers. */
 
@@ -149,11 +150,14 @@ struct lane_slot {
     uint64_t invited_version;     /* by this place.version. */
     bool is_inviting;
     struct message_placing placing; /* As last told. */
+    uint64_t
+        snapshot_left_bytes; /* Of the one on its way to placing.node, behind the last chunk that left. */
     struct standby_mark {
         uint64_t node;
         uint64_t index, at_ms;  /* The log ended there then (monotonic). */
         uint64_t level_ms;      /* It has all that there was then. */
     } standbys[STANDBYS_MAX];   /* Of a leader. */
+    struct lane_times *times;   /* Of its submissions; NULL: it had none of late. */
     struct transport transport; /* Of its replica: the lane's, except in a drill (lane_drill.c). */
     uint64_t silent_until_ms;   /* Monotonic; 0: there was none. */
     bool dies;                  /* And is freed when it is idle. */
@@ -282,6 +286,8 @@ void lane_order(struct shard_order *order);
 void lane_slot_placed(struct lane_slot *s, const struct shard_order *order);
 /* It counts in the lane's figures while it is here. */
 void lane_slot_stage(struct lane_slot *s, enum slot_stage stage);
+/* Its group sends this to a node: so far that one's replica has come. */
+void lane_slot_chunk_leaves(struct lane_slot *s, uint64_t node, const struct message_snapshot_chunk *chunk);
 /* A leader says that the replica of this group may begin. */
 void lane_joined(struct lane *l, uint64_t from, const struct message *m);
 /* Towards what the catalog wants: each second of all groups, and in between of those that an operation waits
@@ -332,6 +338,18 @@ void lane_slot_stir(struct lane_slot *s);
 void lane_stir_all(struct lane *l);
 /* Each second, behind all looks: those that need none are left out from now on. */
 void lane_rest(struct lane *l);
+
+/* --- How long submissions take (lane_times.c) --------------------------------------------------- */
+
+struct lane_quantiles {
+    bool is_known; /* false: there was no submission within SUBMIT_TIMES_IDLE_MS. */
+    uint64_t p50_us, p99_us;
+};
+/* This node has answered a submission as the leader. Allocates only for the first one of an idle shard. */
+void lane_slot_submitted(struct lane_slot *s, uint64_t took_us);
+void lane_slot_times_tick(struct lane_slot *s, uint64_t now_ms); /* Once a second. */
+/* Of the newest interval of SUBMIT_TIMES_MS that had submissions; until the first has ended, of that one. */
+struct lane_quantiles lane_slot_quantiles(const struct lane_slot *s);
 
 /* --- Drills (lane_drill.c) ------------------------------------------------------------------ */
 

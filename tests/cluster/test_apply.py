@@ -39,6 +39,13 @@ def history_is_kept(c):
     refused = c.cli("apply", "-f", "less.yaml")
     same(refused.returncode, 4, f"retiring without a word: {refused.stderr}")
     check("--allow retire" in refused.stderr, f"it says: {refused.stderr}")
+    c.run("apply", "-f", "less.yaml", "--server-side", status=4)
+    judged = c.ask("apply", "-f", "less.yaml", "--server-side", "--allow", "retire")
+    same((judged["applied"], judged["risks"], judged["role"]), (False, ["stops"], "configure"), "the cluster's word")
+    same(c.run("export").stdout, text, "the configuration after a check")
+    # A file that is good alone, and not in this cluster.
+    elsewhere = settings("091000019", more={"replicas": "[n1, n2, n9]"})
+    check("n9" in c.run("apply", "-f", "-", "--server-side", given=elsewhere, status=1).stderr, "a node that is none")
     c.run("shards", "retire", B)
     check(c.ask("shards", "show", B)["retired"], "it is not retired")
     refused = c.cli("shards", "create", B, "--like", A, "--endpoint", "lost")
@@ -92,7 +99,16 @@ def the_hands_work(c):
 
     refused = c.cli("drill", "leader-kill", A)
     same(refused.returncode, 4, f"a drill of a shard that is none for tests: {refused.stderr}")
+    pending = c.ask("shards", "show", A)["pending"]
+    check("no test shard" in c.run("bench", "submit", A, status=4).stderr, "a benchmark of a shard that is none for tests")
     c.apply(c.run("export").stdout.replace("    balanced: false\n", "    balanced: false\n    test: true\n"))
+    first, second = c.ask("bench", "submit", A, "--limit", 50), c.ask("bench", "submit", A, "--timeout", "200ms", "--clients", 2)
+    check(first["payments"] == 50 and 0 < first["p50_us"] <= first["p99_us"] <= first["max_us"], f"a benchmark: {first}")
+    check(second["took_ms"] >= 200 and second["payments_per_s"] > 0, f"one for a time: {second}")
+    same(c.ask("shards", "show", A)["pending"], dict(pending, entries=pending["entries"] + 50 + second["payments"]),
+         "what they left: each payment that they counted, and no cent")
+    top = next(row for row in c.ask("shards", "top")["shards"] if row["routing_number"] == A)
+    check(0 < top["p50_us"] <= top["p99_us"] and top["lag"] == 0, f"what its leader has measured: {top}")
     before = c.leader(A)
     drill = c.ask("drill", "leader-kill", A, "--ttl", "2s")
     same((drill["node"], drill["lost"]), (before.name, 0), f"a drill: {drill}")

@@ -3,6 +3,7 @@
 import collections
 import concurrent.futures
 import os
+import re
 import shutil
 
 from bank import Bank, Ledger, Payments
@@ -86,6 +87,30 @@ def test_restore_and_recover():
         same(sent(bank), collections.Counter([first, waiting["id"], second, last["id"]]), "payments at the bank")
 
 
+def test_a_recovery_takes_two_persons():
+    with Cluster(tls=True) as c:
+        Bank(c, A)
+        c.start()
+        c.apply(settings(A))
+        c.init("--certificate", "user/bob")
+        c.apply("users:\n  admin: {roles: [admin]}\n  bob: {roles: [admin]}\nfour_eyes: [release]\n")
+        c.hashes_equal(A)
+        for node in c.nodes:
+            node.kill()
+        shutil.rmtree(c.nodes[0].dir)
+        shutil.rmtree(c.nodes[1].dir)
+        c.run("recover", "collect", "--data-dir", "n3", "--out", "n3.sgbackup")
+        check(c.ask("recover", "plan", "plan.json", "n3.sgbackup", "--reason", "fire")["four_eyes"], "the plan tells")
+        c.run("recover", "approve", "plan.json")
+        for verb in (("recover", "apply"), ("backup", "restore")):
+            refused = c.run(*verb, "plan.json", "n3.sgbackup", "--config", c.nodes[0].config, "--force", status=4)
+            check("only user/admin has" in refused.stderr, f"{verb} by one: {refused.stderr}")
+        check(not os.path.exists(c.nodes[0].dir), "a refusal has made a data directory")
+        c.run("recover", "approve", "plan.json", user="bob")
+        done = begin_anew(c, "recover", "apply", "plan.json", "n3.sgbackup")
+        same(done["approved_by"], ["user/admin", "user/bob"], "who has approved")
+
+
 def test_another_site():
     """All that votes burns; a node that only followed, elsewhere, has every payment."""
     with Cluster() as c:
@@ -167,6 +192,10 @@ def test_one_shard_into_the_running_cluster():
             payments.go_on()
         same((state(c, first), state(c, waiting[0]["id"])), ("in_file", "held"), "payments after the restore")
         c.hashes_equal(A)
+        # Terms, indexes and cursors have ten digits and more from now on.
+        for words in (("hash", A), ("replica", "list", A), ("events", A, "--tail", 2000), ("log", "dump", A)):
+            same([line for line in c.run(*words).stdout.splitlines() if len(line) > 100], [], f"wide lines of {words}")
+        check(re.search("[0-9a-f]{64}", c.run("hash", A, "-o", "wide").stdout), "-o wide has the whole digest")
 
         # One of the lost machines was only off.
         n5.start()

@@ -104,7 +104,8 @@ static const struct cli_verb *judge(const struct printed *p, struct args *args)
 static bool needs_no_cluster(const struct cli_verb *v, const struct args *args)
 {
     return (v->where == VERB_ALONE && v->kind == REQUEST_NONE) ||
-           (v->kind == REQUEST_APPLY && args->option[OPTION_CHECK] != NULL) ||
+           (v->kind == REQUEST_APPLY && args->option[OPTION_CHECK] != NULL &&
+            args->option[OPTION_SERVER_SIDE] == NULL) ||
            (v->kind == REQUEST_DOCTOR && args->option[OPTION_CONFIG] != NULL);
 }
 
@@ -113,8 +114,8 @@ static bool has_files(const struct printed *p)
 {
     for (int i = 1; i < p->count; i++) {
         const char *end = strrchr(p->words[i], '.');
-        bool is_file = end != NULL &&
-                       (strcmp(end, ".ach") == 0 || strcmp(end, ".yaml") == 0 || strcmp(end, ".jsonl") == 0);
+        bool is_file = end != NULL && (strcmp(end, ".ach") == 0 || strcmp(end, ".yaml") == 0 ||
+                                       strcmp(end, ".jsonl") == 0 || strcmp(end, ".json") == 0);
         if (p->words[i][0] == '/' || (is_file && access(p->words[i], R_OK) != 0)) {
             return false;
         }

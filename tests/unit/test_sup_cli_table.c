@@ -54,6 +54,9 @@ static void cells(void **state)
         {"less than nothing", "-5", CELL_CENTS, "-0.05"},
         {"the least there is", "-9223372036854775808", CELL_CENTS, "-92233720368547758.08"},
         {"money that is no number is shown as it is", "\"much\"", CELL_CENTS, "much"},
+        {"what is not over has a second left", "1", CELL_DURATION, "1s"},
+        {"minutes", "200000", CELL_DURATION, "3m20s"},
+        {"hours", "7500000", CELL_DURATION, "2h05m"},
         {"yes", "true", CELL_TEXT, "yes"},
         {"no", "false", CELL_TEXT, "no"},
         {"summer time", "\"2026-07-01T12:00:00.000Z\"", CELL_TIME, "2026-07-01T08:00:00-04:00"},
@@ -93,6 +96,22 @@ static void columns_are_aligned(void **state)
     assert_text(&out, "the same widths without heads",
                 "a       1234.56  x\n"
                 "longer     0.05  -\n");
+    json_decref(rows);
+}
+
+/* Whatever a bank or a client has written, a row is one line of -o wide, and nothing of it is cut. */
+static void tables_that_break_scripts(void **state)
+{
+    static const struct column columns[] = {
+        {"NAME", "name", CELL_TEXT}, {"DIGEST", "digest", CELL_DIGEST}, {"WHY", "why", CELL_TEXT}};
+    json_t *rows = load("[{\"name\":\"a\\nb\\tc\",\"digest\":\"" SIXTY "\",\"why\":\"" SIXTY " " SIXTY "\"},"
+                        "{\"name\":\"\",\"digest\":null}]");
+    struct bytes out = BYTES_NONE;
+    (void)state;
+    table_render(columns, ROWS(columns), rows, false, 0, &out);
+    assert_text(&out, "no line more, and no field less",
+                "a?b?c  " SIXTY "  " SIXTY " " SIXTY "\n"
+                "-      -                                                             -\n");
     json_decref(rows);
 }
 
@@ -183,6 +202,14 @@ static void a_table_fits_its_width(void **state)
                                              "      'shardgate ping tcp://127.0.0.1:7431' there\n"
                                              "a     short\n");
     bytes_clear(&out);
+    table_render(columns, ROWS(columns), rows, true, 25, &out);
+    assert_text(&out, "without room beside its row, and a command is never broken",
+                "KIND  TEXT\n"
+                "node\n"
+                "    does not answer: try\n"
+                "    'shardgate ping tcp://127.0.0.1:7431'\n"
+                "    there\n"
+                "a     short\n");
     table_render(columns, ROWS(columns), rows, true, 0, &out);
     bytes_append(&out, "", 1);
     assert_non_null(strstr((const char *)out.p, "node  77  does not answer: try 'shardgate ping"));
@@ -195,6 +222,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(cells),
         cmocka_unit_test(columns_are_aligned),
+        cmocka_unit_test(tables_that_break_scripts),
         cmocka_unit_test(no_rows_are_the_heads_alone),
         cmocka_unit_test(a_rare_column_needs_a_row_that_has_it),
         cmocka_unit_test(a_record_shows_its_fields),
