@@ -105,7 +105,7 @@ def attack_messages_that_never_end(s):
 
 
 def attack_requests_that_wait_for_a_leader(s):
-    """H7. 1,200 of one person, for five minutes each: other people have theirs."""
+    """H7. 4,800 of one person, for five minutes each: other people have theirs."""
     c = s.c
     away = c.others(s.victim)[0]
     c.apply(settings(A, B).replace(f'  "{B}":\n', f'  "{B}":\n    replicas: [{s.victim.name}, {away.name}]\n'))
@@ -113,7 +113,7 @@ def attack_requests_that_wait_for_a_leader(s):
     away.kill()
     ports = [s.client() for _ in range(4)]
     for port in ports:
-        port.socket.sendall(b"".join(port.framed(request(KIND["REQUEST_FILES_LIST"], B, 300000)) for _ in range(300)))
+        port.socket.sendall(b"".join(port.framed(request(KIND["REQUEST_FILES_LIST"], B, 300000)) for _ in range(1200)))
     until("all that may wait do", lambda: s.client().ask(KIND["REQUEST_STATUS"])[0] == "busy" or not s.tls)
     s.serves_others()
     for port in ports:
