@@ -36,7 +36,7 @@ void lanes_begin(struct sim *s)
     }
 }
 
-/* Where the node would not refuse it. One lane stays for a shard alone. */
+/* Where the node would not refuse it, and removes what is left over: not while replicas are moved by hand. One lane stays for a shard alone. */
 void lanes_raise(struct sim_host *h)
 {
     struct kv *kv = &h->lanes[0].kv;
@@ -44,7 +44,7 @@ void lanes_raise(struct sim_host *h)
     struct own_lanes own;
     struct span owner;
     if (h->lanes_count - h->shared_lanes < 2 || h->rotted != 0 || h->sim->plan.full_every_ms != 0 ||
-        kv_begin(kv, false, &txn) != SG_OK) {
+        h->sim->plan.move_every_ms != 0 || kv_begin(kv, false, &txn) != SG_OK) {
         return;
     }
     bool may = own_lanes_get(kv, txn, &own) == SG_OK && meta_get(kv, txn, META_OWNER, &owner) == SG_OK &&

@@ -217,8 +217,10 @@ static void restore(struct sim *s, unsigned number)
         return;
     }
     if (change == GROUP_REMOVE && node == h->index + 1) {
-        sim_trace_words(s, h, "gives group # away: $", sg_err_name(group_transfer(g, 0)), "",
-                        check_group_id(number), 0);
+        s->running = h;
+        enum sg_err err = group_transfer(g, 0);
+        s->running = NULL;
+        sim_trace_words(s, h, "gives group # away: $", sg_err_name(err), "", check_group_id(number), 0);
         check_host(h);
     } else {
         (void)ask(h, number, change, node);
