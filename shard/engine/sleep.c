@@ -11,9 +11,9 @@
  *   as the last heartbeat: so its election timeout ends when it would have.
  * - The leader sleeps when a majority has agreed, and all others are on nodes that are not heard. It wakes when that is
  *   so no more: then it steps down, or brings who has come back up to date, as any leader does.
- * - Any step of libraft wakes a replica. One that is awake goes on sending until the others are, too: a leader its
- *   heartbeats, a follower without a leader its pre-votes. So messages that are lost, late or repeated only keep a
- *   group awake.
+ * - Any step of libraft wakes a replica. A follower tells its leader, unless that one woke it: else it would miss the
+ *   heartbeats of a leader that is well, and depose it. One that is awake goes on sending until the others are, too: a
+ *   leader its heartbeats, a follower without a leader its pre-votes. So no group sleeps on for a message that is lost.
  * - A replica that stops can send nothing. Its lane begins another epoch, which ends every sleep that relied on the last.
  * - Behind all of that, no sleep lasts longer than SLEEP_MAX_MS, or three times that on a follower. */
 #include "shard/engine/sleep.h"
@@ -153,11 +153,12 @@ void group_wake(struct group *g)
 
 void sleep_step(struct group *g, const struct raft_event *e)
 {
-    bool is_answer = e->type == RAFT_RECEIVE && e->receive.message->type == RAFT_APPEND_ENTRIES_RESULT;
-    if (group_is_asleep(g)) {
+    const struct raft_message *m = e->type == RAFT_RECEIVE ? e->receive.message : NULL;
+    if (group_is_asleep(g) && m != NULL && m->server_id == g->sleep.leader) {
         wake(g);
     }
-    g->sleep.is_ordering = g->sleep.is_ordering && is_answer;
+    group_wake(g);
+    g->sleep.is_ordering = g->sleep.is_ordering && m != NULL && m->type == RAFT_APPEND_ENTRIES_RESULT;
 }
 
 void sleep_stop(struct group *g)

@@ -236,6 +236,43 @@ static void a_follower_that_stood_still_disturbs_nobody(void **state)
     end(c);
 }
 
+/* Rows are applied in sleep, and the mark that follows is a step of libraft which no leader has caused. */
+static void a_mark_in_sleep_costs_no_election(void **state)
+{
+    (void)state;
+    struct cluster *c = cluster_new(&(struct cluster_options){
+        .seed = 8, .nodes_count = 3, .disk_max_ms = 2, .has_journal = true, .may_sleep = true});
+    size_t leader = cluster_wait_leader(c, 3ull * ELECTION_TIMEOUT_MS);
+    uint64_t term = cluster_status(c, leader).term;
+    while (cluster_status(c, leader).last_index < 2 * TRAILING_ENTRIES_MIN) {
+        assert_true(cluster_propose(c, leader, 16));
+        cluster_advance(c, 2);
+    }
+    cluster_advance(c, DROWSY_MS);
+    assert_true(cluster_propose(c, leader, 16));
+    cluster_advance(c, 3ull * ELECTION_TIMEOUT_MS);
+    assert_int_not_equal(cluster_status(c, (leader + 1) % 3).mark_index, 0);
+    assert_int_equal(cluster_status(c, leader).term, term);
+    assert_int_equal(asleep(c, 3), 3);
+    end(c);
+}
+
+/* Its pre-votes wake the third one, and never reach the leader. */
+static void who_is_cut_from_the_leader_alone_deposes_nobody(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        size_t leader;
+        struct cluster *c = sleeping(seed, 3, &leader);
+        uint64_t term = cluster_status(c, leader).term;
+        cluster_cut(c, leader, (leader + 1) % 3, true);
+        cluster_cut(c, (leader + 1) % 3, leader, true);
+        cluster_advance(c, 10ull * ELECTION_TIMEOUT_MS);
+        assert_int_equal(cluster_status(c, (leader + 2) % 3).term, term);
+        end(c);
+    }
+}
+
 static void planted_bugs_are_found(void **state)
 {
     (void)state;
@@ -272,6 +309,8 @@ int main(void)
         cmocka_unit_test(a_replica_that_was_away_gets_what_it_missed),
         cmocka_unit_test(followers_that_hear_by_turns_sleep_all_the_same),
         cmocka_unit_test(a_follower_that_stood_still_disturbs_nobody),
+        cmocka_unit_test(a_mark_in_sleep_costs_no_election),
+        cmocka_unit_test(who_is_cut_from_the_leader_alone_deposes_nobody),
         cmocka_unit_test(planted_bugs_are_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
