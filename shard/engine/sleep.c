@@ -117,6 +117,43 @@ bool group_is_asleep(const struct group *g)
     return g->sleep.list != NULL;
 }
 
+static uint64_t beat_ms(struct group *g, uint64_t node)
+{
+    const struct peer *p = node == g->o.node || bit_of(node) == 0 ? NULL : group_peer(g, node);
+    return p == NULL ? 0 : g->o.dormitory->heard[node - 1][p->beat.lane].at_ms;
+}
+
+/* Of a leader: up to when the lanes of a majority were heard, its own among them. */
+static uint64_t majority_heard_ms(struct group *g)
+{
+    const struct raft_configuration *conf = &g->raft.configuration;
+    uint64_t newest_ms = 0;
+    for (unsigned i = 0; i < conf->n; i++) {
+        uint64_t at_ms = beat_ms(g, conf->servers[i].id);
+        unsigned voters = 0;
+        unsigned heard = 0;
+        for (const struct raft_server *s = conf->servers; s < conf->servers + conf->n; s++) {
+            voters += s->role == RAFT_VOTER;
+            heard += s->role == RAFT_VOTER && (s->id == g->o.node || beat_ms(g, s->id) >= at_ms);
+        }
+        newest_ms = heard > voters / 2 && at_ms > newest_ms ? at_ms : newest_ms;
+    }
+    return newest_ms;
+}
+
+/* Beats that a leader has missed count as answers that it has missed: one that is heard and hears nobody keeps its
+ * followers from electing until it steps down. It is left the time for one heartbeat, which wakes them. */
+static void count_silence(struct group *g, uint64_t now_ms)
+{
+    uint64_t silent_ms = now_ms - majority_heard_ms(g);
+    uint64_t most_ms = g->o.election_timeout_ms - g->o.heartbeat_ms;
+    if (silent_ms > 2ull * g->o.heartbeat_ms) {
+        /* By its own clock, and behind the answers of before its sleep. */
+        g->raft.election_timer_start = now_ms + (uint64_t)g->clock_ahead_ms + 1;
+        g->clock_ahead_ms += (int64_t)(silent_ms < most_ms ? silent_ms : most_ms);
+    }
+}
+
 /* Libraft's clock goes on from where it stood. On a follower it has stood until the last beat of the leader's lane,
  * whichever epoch that named: the leader wakes for a new one, and its heartbeat is on its way. */
 static void wake(struct group *g)
@@ -130,6 +167,9 @@ static void wake(struct group *g)
         until_ms = d->heard[s->leader - 1][s->beat.lane].at_ms;
     }
     g->clock_ahead_ms -= (int64_t)(until_ms > s->since_ms ? until_ms - s->since_ms : 0);
+    if (g->raft.state == RAFT_LEADER) {
+        count_silence(g, now_ms);
+    }
     for (size_t i = 0; g->raft.state == RAFT_LEADER && i < g->peers_count; i++) {
         struct peer *p = &g->peers[i];
         uint64_t at_ms = p->beat.epoch != 0 ? d->heard[p->node - 1][p->beat.lane].at_ms : 0;

@@ -166,6 +166,41 @@ static void a_leader_without_a_majority_steps_down(void **state)
     assert_true(steps_down_alone(4));
 }
 
+/* Awake, it steps down an election timeout after the last answer, and its followers stand one later. */
+static void a_deaf_leader_is_replaced_as_soon_as_awake(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        size_t leader;
+        struct cluster *c = sleeping(seed, 3, &leader);
+        cluster_advance(c, 5ull * ELECTION_TIMEOUT_MS);
+        cluster_cut(c, (leader + 1) % 3, leader, true);
+        cluster_cut(c, (leader + 2) % 3, leader, true);
+        assert_in_range(until_replaced(c, leader, 4ull * ELECTION_TIMEOUT_MS), 1,
+                        2 * ELECTION_TIMEOUT_MS + 2 * HEARTBEAT_MS);
+        end(c);
+    }
+}
+
+/* The answers to its heartbeat are in time, though it had given up the beats. */
+static void a_leader_that_hears_again_stays(void **state)
+{
+    (void)state;
+    size_t leader;
+    struct cluster *c = sleeping(9, 3, &leader);
+    uint64_t term = cluster_status(c, leader).term;
+    cluster_cut(c, (leader + 1) % 3, leader, true);
+    cluster_cut(c, (leader + 2) % 3, leader, true);
+    while (group_is_asleep(cluster_group(c, leader))) {
+        cluster_advance(c, 1);
+    }
+    cluster_heal(c);
+    cluster_advance(c, 3ull * ELECTION_TIMEOUT_MS);
+    assert_int_equal(cluster_status(c, leader).term, term);
+    assert_int_equal(asleep(c, 3), 3);
+    end(c);
+}
+
 static bool is_brought_level(uint64_t seed)
 {
     size_t leader;
@@ -306,6 +341,8 @@ int main(void)
         cmocka_unit_test(a_dead_leader_is_replaced_at_once),
         cmocka_unit_test(a_leader_that_stops_in_its_sleep_is_missed),
         cmocka_unit_test(a_leader_without_a_majority_steps_down),
+        cmocka_unit_test(a_deaf_leader_is_replaced_as_soon_as_awake),
+        cmocka_unit_test(a_leader_that_hears_again_stays),
         cmocka_unit_test(a_replica_that_was_away_gets_what_it_missed),
         cmocka_unit_test(followers_that_hear_by_turns_sleep_all_the_same),
         cmocka_unit_test(a_follower_that_stood_still_disturbs_nobody),
