@@ -178,6 +178,7 @@ static void ask_all(struct group *g)
         struct peer *p = peer_of(g, &conf->servers[i]);
         if (p != NULL && is_behind(g, p)) {
             send(g, p->node, p->distrusted ? COMPARE_DISTRUSTED : COMPARE_QUESTION, s);
+            p->compared.is_asked = true;
         }
     }
     g->compare.asked = g->ran;
@@ -211,12 +212,12 @@ bool compare_has_rows(struct group *g, uint64_t node)
     struct compare *c = &g->compare;
     uint64_t at_ms = loop_now_ms(g->o.loop) + g->o.heartbeat_ms / 10;
     renew(g);
-    bool has_rows = group_peer(g, node)->compared.same_index != 0;
-    if (!has_rows && (!c->timer.armed || at_ms < c->timer_at_ms)) {
+    const struct compared *of = &group_peer(g, node)->compared;
+    if (!of->is_asked && (!c->timer.armed || at_ms < c->timer_at_ms)) {
         c->timer_at_ms = at_ms;
         loop_after(g->o.loop, &c->timer, at_ms - loop_now_ms(g->o.loop));
     }
-    return has_rows;
+    return of->same_index != 0;
 }
 
 void compare_timer_run(struct task *task)

@@ -92,6 +92,7 @@ struct compared {
     uint64_t same_index; /* The newest at which it was equal to ours. */
     bool differs;        /* It was not, at told. */
     bool counted;        /* It has counted its rows since, and found them right. */
+    bool is_asked;
 };
 
 /* compare.c: are the rows of the replicas equal? */
@@ -409,7 +410,8 @@ void compare_forget(struct group *g);
 bool compare_receive(struct group *g, uint64_t from, const struct message_compare *m);
 /* Of a leader that applied something, or heard a peer: is there something to ask? */
 void compare_look(struct group *g);
-/* Of a leader: has this peer shown rows that are equal to its own, in this term? If not, it is asked soon. */
+/* Of a leader: has this peer shown rows that are equal to its own, in this term? If it was never asked, it is
+ * soon; again not before COMPARE_EVERY_MS, as under load each question makes the answer to the last one too old. */
 bool compare_has_rows(struct group *g, uint64_t node);
 void compare_timer_run(struct task *task);
 /* The peer is getting our rows: how its own were is of no interest any more. */

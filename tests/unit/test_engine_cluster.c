@@ -403,6 +403,51 @@ static void two_and_five_replicas_work_too(void **state)
     }
 }
 
+#define FAR_MS 150
+
+/* What the new replica says of its state, by the millisecond in which it arrives. */
+struct far_answers {
+    struct cluster *c;
+    struct message on_way[FAR_MS];
+};
+
+static bool is_no_far_answer(void *arg, size_t from, size_t to, const struct message *m)
+{
+    struct far_answers *f = arg;
+    (void)to;
+    if (from != 3 || m->kind != MESSAGE_COMPARE) {
+        return true;
+    }
+    f->on_way[(cluster_now_ms(f->c) + FAR_MS - 1) % FAR_MS] = *m;
+    return false;
+}
+
+/* Under load a leader has its own state for the newest question only: it must not ask faster than answers come. */
+static void a_far_replica_is_promoted_under_load(void **state)
+{
+    (void)state;
+    static const uint64_t all[] = {1, 2, 3, 4};
+    const struct group_wish wish = {.nodes = all, .voters_count = 4};
+    struct far_answers f = {.c = cluster_new(&(struct cluster_options){
+                                .seed = 5, .nodes_count = 4, .joiners_count = 1, .disk_max_ms = 2})};
+    size_t leader = cluster_wait_leader(f.c, 5ull * ELECTION_TIMEOUT_MS);
+    struct group *g = cluster_group(f.c, leader);
+    enum group_step step = GROUP_WAITS;
+    cluster_set_filter(f.c, is_no_far_answer, &f);
+    for (uint64_t ms = 0; ms < 5ull * ELECTION_TIMEOUT_MS && step != GROUP_IS_PLACED; ms++) {
+        (void)cluster_propose(f.c, leader, 16);
+        cluster_advance(f.c, 1);
+        struct message *m = &f.on_way[cluster_now_ms(f.c) % FAR_MS];
+        group_receive(g, 4, m);
+        *m = (struct message){.kind = MESSAGE_NONE};
+        step = ms % 100 == 0 ? group_place(g, &wish, true).step : step;
+    }
+    assert_int_equal(step, GROUP_IS_PLACED);
+    cluster_advance(f.c, 50);
+    assert_null(cluster_violation(f.c));
+    cluster_free(f.c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -423,6 +468,7 @@ int main(void)
         cmocka_unit_test(any_commit_may_be_the_last),
         cmocka_unit_test(all_may_restart_at_once),
         cmocka_unit_test(two_and_five_replicas_work_too),
+        cmocka_unit_test(a_far_replica_is_promoted_under_load),
     };
     logger_set_sink(quiet, NULL, NULL);
     return cmocka_run_group_tests(tests, NULL, NULL);
