@@ -168,6 +168,12 @@ static uint64_t confirm(void *impl, uint64_t index)
     return s->duties.env.level >= LEVEL_COMPARE ? group_confirm(s->group, index) : index;
 }
 
+static void flush(void *impl)
+{
+    struct shard *s = impl;
+    writer_flush(s->options.group.writer);
+}
+
 static struct shard *shard_new(const struct shard_options *o)
 {
     struct shard *s = mem_zalloc(1, sizeof *s);
@@ -194,6 +200,7 @@ static struct shard *shard_new(const struct shard_options *o)
         .propose = propose,
         .applied = applied,
         .confirm = confirm,
+        .flush = flush,
         .damaged = damaged,
         .zone = o->zone,
         .catalog_settings = o->settings,

@@ -77,6 +77,8 @@ struct duty_env {
      * has the same rows (I-17). duties_confirmed() follows. */
     uint64_t (*applied)(void *impl);
     uint64_t (*confirm)(void *impl, uint64_t index);
+    /* Rows are to show what was answered early, soon. NULL: they always do. */
+    void (*flush)(void *impl);
     /* A row is damaged: the shard stops here, so that a replica with good rows
      * leads. What is under way ends as when leadership is lost. */
     void (*damaged)(void *impl, const char *why);
@@ -89,7 +91,7 @@ struct duty_env {
     struct duty_clock_view (*clock)(void *impl);                 /* As shard_options.clock. */
     /* As in shard_options. */
     struct participant (*participant)(void *impl, struct span file, struct aba rdfi);
-    void *impl;       /* Of propose, applied, confirm and damaged. */
+    void *impl;       /* Of propose, applied, confirm, flush and damaged. */
     void *names_impl; /* Of zone and of what the catalog and the clocks say. */
 
     bool is_ready;     /* Leads, and an entry of its own term is applied. */

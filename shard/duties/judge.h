@@ -4,6 +4,14 @@
 
 #include "shard/duties/submit.h"
 
+/* An account is kept without the blanks that people type, so that it is the same content however it was typed. true: t
+ * had some, and its account lies in the arena now. */
+bool judge_packs_account(struct transfer *t, struct arena *a);
+
+/* Payments are answered before rows show them. Does t name one that they don't have, while they lack some of those that
+ * were answered up to index? Then the store commits, and t is to be judged when q->shown_index is at q->awaited_index. */
+bool judge_awaits_rows(struct submitter *q, const struct transfer *t, uint64_t index);
+
 /* Is t refused here and now? Then out is its answer. Else t is complete (a reversal has all of its original), and out
  * has what is to be said of its bank. Texts come from the arena. Rows that are looked at count in q->lookups_left. */
 bool judge_refuses(struct submitter *q, struct transfer *t, struct arena *texts, struct submit_result *out);

@@ -1,7 +1,5 @@
 #include "shard/duties/submit.h"
 
-#include <string.h>
-
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
 #include "shard/duties/encrypt.h"
@@ -17,6 +15,7 @@ struct answers {
     struct arena texts;
     enum sg_err err;        /* The first failure; the submission ends with it. */
     unsigned entries_count; /* Entries with a part of it that the engine took. */
+    uint64_t after_index;   /* The queue's answered_index when it came. */
     bool is_kept;           /* By who asked: submitter_keep(). */
     struct submit_result results[];
 };
@@ -172,6 +171,7 @@ void submitter_add(struct submitter *q, struct shard_submit *s)
     s->answered_count = 0;
     s->size_bytes = 0;
     struct answers *a = mem_zalloc(1, sizeof *a + s->transfers_count * sizeof a->results[0]);
+    a->after_index = q->answered_index;
     s->checked = a->results;
     for (size_t i = 0; i < s->transfers_count; i++) {
         s->size_bytes += transfer_size_bytes(&s->transfers[i]);
@@ -196,23 +196,6 @@ void submitter_add(struct submitter *q, struct shard_submit *s)
 }
 
 /* --- One entry ------------------------------------------------------------ */
-
-/* An account is kept without the blanks that people type, so that it is the same content however it was typed. */
-static bool pack_account(struct transfer *t, struct arena *a)
-{
-    if (t->account.n == 0 || t->account.n > ACCOUNT_TYPED_SIZE_MAX ||
-        memchr(t->account.p, ' ', t->account.n) == NULL) {
-        return false;
-    }
-    uint8_t *packed = arena_room(a, t->account.n);
-    size_t n = 0;
-    for (size_t i = 0; i < t->account.n; i++) {
-        packed[n] = t->account.p[i];
-        n += packed[n] != ' ' ? 1 : 0;
-    }
-    t->account = span_of(packed, n);
-    return true;
-}
 
 static struct submit_entry *entry_new(struct submitter *q)
 {
@@ -271,13 +254,14 @@ static void entry_add_part(struct submit_entry *e, struct shard_submit *s, size_
 static void entry_take(struct submitter *q, struct submit_entry *e, struct shard_submit *s)
 {
     size_t first = e->count;
-    while (s->proposed_count < s->transfers_count && entry_has_room(e, s) && !is_for_later(q, s)) {
+    while (s->proposed_count < s->transfers_count && entry_has_room(e, s) && !is_for_later(q, s) &&
+           !judge_awaits_rows(q, &s->transfers[s->proposed_count], answers_of(s)->after_index)) {
         size_t i = s->proposed_count++;
         size_t size = transfer_size_bytes(&s->transfers[i]);
         s->size_bytes -= size;
         q->queue_bytes -= size;
         struct transfer t = s->transfers[i];
-        unsigned notes = pack_account(&t, &answers_of(s)->texts) ? NOTE_BLANKS : 0;
+        unsigned notes = judge_packs_account(&t, &answers_of(s)->texts) ? NOTE_BLANKS : 0;
         q->judged_left--;
         q->lookups_left -= transfer_original(&t).n > 0 ? 1 : 0;
         if (judge_refuses(q, &t, &answers_of(s)->texts, &s->checked[i])) {
@@ -528,10 +512,12 @@ bool submitter_take_key(struct submitter *q, uint32_t key)
 
 void submitter_applied(struct submitter *q, uint64_t index)
 {
-    bool was_behind = q->shown_index < q->answered_index;
+    /* Another key waits for all that was answered. */
+    uint64_t awaited = q->shown_index < q->awaited_index ? q->awaited_index : q->answered_index;
+    bool was_behind = q->shown_index < awaited;
     q->shown_index = index;
-    if (was_behind && index >= q->answered_index && q->head != NULL) {
-        duty_wake(q->env, DUTY_SUBMIT); /* Another key may have waited for it. */
+    if (was_behind && index >= awaited && q->head != NULL) {
+        duty_wake(q->env, DUTY_SUBMIT);
     }
 }
 
@@ -562,6 +548,9 @@ void submitter_pump(struct submitter *q)
     q->lookups_left = SUBMIT_LOOKUPS_MAX;
     q->judged_left = SUBMIT_BATCH_TRANSFERS_MAX;
     while ((q->head != NULL || q->stalled != NULL) && q->entries_count < SUBMIT_ENTRIES_MAX) {
+        if (q->stalled == NULL && q->shown_index < q->awaited_index) {
+            break; /* submitter_applied() wakes us. */
+        }
         if (q->stalled == NULL && is_for_later(q, q->head)) {
             loop_after(q->env->loop, &q->more, 0);
             break;

@@ -43,6 +43,7 @@ struct submitter {
     uint32_t rekeying;                /* With this one a REKEY is under way; 0: none is. */
     uint64_t answered_index;          /* Of the newest entry whose end is known, */
     uint64_t shown_index;             /* and up to where rows that are read show what is applied. */
+    uint64_t awaited_index;           /* The head of the queue is judged when they show this. */
     unsigned entries_count;           /* Under way. */
     unsigned lookups_left;            /* Rows that may still be looked at in this turn, */
     unsigned judged_left;             /* and transfers judged. */

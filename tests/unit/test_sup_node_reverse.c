@@ -162,12 +162,42 @@ static void tries_take_no_memory_each(void **state)
     node_world_free(w);
 }
 
+static enum outcome outcome_of(struct node_world *w, size_t node, struct transfer t)
+{
+    const struct request r = {
+        .kind = REQUEST_SUBMIT, .routing_number = {ABA_A}, .transfers = &t, .transfers_count = 1};
+    const struct reply *answer = node_world_ask(w, node, &r, WRITER_LATE_MS / 2);
+    node_check_ok(answer);
+    return answer->results[0].outcome;
+}
+
+/* The prenote is answered long before the store would commit it by itself. */
+static void a_payment_finds_the_prenote_that_was_just_accepted(void **state)
+{
+    (void)state;
+    struct node_world *w = node_check_serving(1);
+    size_t leader = node_world_leader(w, ABA_A, 1);
+    struct transfer prenote = node_world_transfer("pre", ABA_A);
+    struct transfer live = node_world_transfer("live", ABA_A);
+    prenote.prenote = true;
+    prenote.amount.n = 0;
+    node_world_advance(w, 3000);
+    assert_int_equal(outcome_of(w, leader, prenote), OUTCOME_ACCEPTED);
+    live.after_prenote = prenote.id;
+    assert_int_equal(outcome_of(w, leader, live), OUTCOME_ACCEPTED);
+    live.id = span_str("other");
+    live.after_prenote = span_str("never");
+    assert_int_equal(outcome_of(w, leader, live), OUTCOME_REJECTED);
+    node_world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_large_file_is_taken_back_in_parts),
         cmocka_unit_test(rows_are_read_off_the_loop),
         cmocka_unit_test(tries_take_no_memory_each),
+        cmocka_unit_test(a_payment_finds_the_prenote_that_was_just_accepted),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
