@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "proto/audit.h"
 #include "shard/engine/group.h"
@@ -15,6 +16,7 @@
 #include "supervisor/cli/offline.h"
 #include "supervisor/cli/offline_journal.h"
 #include "supervisor/config/key_file.h"
+#include "supervisor/recover/take.h"
 #include "supervisor/verbs/table.h"
 #include "supervisor/verbs/view.h"
 
@@ -30,6 +32,8 @@ struct reading {
     struct keyring *keys; /* NULL: none was named. */
     unsigned lane;
     struct own_lanes own_lanes;
+    uint32_t used_lanes; /* A bit each; 0: not known. */
+    unsigned lost_lane;  /* One of them that is missing or empty; 0: none that this reader knows of. */
 };
 
 static enum lane_found answer(struct reading *g, const struct reply *r)
@@ -97,10 +101,32 @@ static void load_own_lanes(struct reading *g, const char *lane_dir)
     if (kv_begin(&kv, false, &txn) == SG_OK) {
         if (own_lanes_get(&kv, txn, &g->own_lanes) != SG_OK) {
             g->own_lanes = (struct own_lanes){.generation = 0};
+        } else if (take_used_lanes(&kv, txn, &g->used_lanes) != SG_OK) {
+            g->used_lanes = 0;
         }
         kv_abort(&kv, txn);
     }
     first_close(g, &kv);
+}
+
+/* The reader of the first lane tells of those that have none. */
+static unsigned find_lost_lane(struct reading *g, const char *lane_dir)
+{
+    char path[4096];
+    for (unsigned i = 1; g->lane == 0 && i < LANES_MAX; i++) {
+        (void)snprintf(path, sizeof path, "%.*s%u", (int)strlen(lane_dir) - 1, lane_dir, i);
+        if ((g->used_lanes >> i & 1) != 0 && access(path, F_OK) != 0) {
+            return i;
+        }
+    }
+    return (g->used_lanes >> g->lane & 1) != 0 && take_is_blank(&g->now.kv, g->now.txn) ? g->lane : 0;
+}
+
+static enum lane_found lane_lost(struct reading *g, json_t *document)
+{
+    char text[64];
+    (void)snprintf(text, sizeof text, "lane-%u is missing or empty, and its shards with it", g->lost_lane);
+    return answer_document(g, document, SG_CORRUPT, text);
 }
 
 /* --- shards list -------------------------------------------------------------------------- */
@@ -189,6 +215,9 @@ static enum lane_found list_shards(struct reading *g)
     json_t *document = json_pack("{s:o}", "shards", list);
     if (err == SG_OK && g->now.why[0] != '\0') {
         return journal_failed(g, document);
+    }
+    if (err == SG_OK && g->lost_lane != 0) {
+        return lane_lost(g, document);
     }
     return answer_document(g, document, err, err == SG_CORRUPT ? kv_damage() : sg_err_text(err));
 }
@@ -382,6 +411,9 @@ static enum lane_found check_lane(struct reading *g)
     if (g->now.why[0] != '\0') {
         return journal_failed(g, document);
     }
+    if (err == SG_OK && g->lost_lane != 0) {
+        return lane_lost(g, document);
+    }
     return answer_document(g, document, err,
                            err == SG_OK        ? ""
                            : damage[0] != '\0' ? damage
@@ -401,6 +433,7 @@ static enum lane_found read_rows(struct reading *g, const char *lane_dir)
     }
     rows_init(&g->rows, &g->now.kv, g->now.txn, 0);
     g->rows.keys = g->keys;
+    g->lost_lane = find_lost_lane(g, lane_dir);
     found = g->request->kind == REQUEST_SHARDS_LIST ? list_shards(g)
             : g->request->kind == REQUEST_NONE      ? check_lane(g)
                                                     : read_one(g);

@@ -86,7 +86,10 @@ static enum sg_err open_lane(void *impl, size_t lane, struct kv **kv, struct kv_
 {
     struct directory *d = impl;
     const struct lmdb_options options = {.dir = d->name, .name = d->name, .read_only = true};
-    (void)lane_path(d, lane, d->name);
+    if (!lane_path(d, lane, d->name)) {
+        (void)snprintf(why, why_size, "%s holds no lane-%zu", d->path, lane);
+        return SG_NOTFOUND;
+    }
     enum sg_err err = lmdb_kv_open(&options, &d->store, why, why_size);
     if (err != SG_OK) {
         return err;
@@ -118,7 +121,9 @@ static enum sg_err is_stopped(const struct directory *d, size_t lanes_count, cha
     for (size_t i = 0; err == SG_OK && i < lanes_count; i++) {
         struct lmdb_lock *lock;
         char path[PATH_SIZE];
-        (void)lane_path(d, i, path);
+        if (!lane_path(d, i, path)) {
+            continue;
+        }
         err = lmdb_lock_take(path, LMDB_LOCK_NAME, true, &lock, why, why_size);
         if (err == SG_OK) {
             lmdb_lock_release(lock);
@@ -136,10 +141,10 @@ static enum cli_exit open_directory(const struct cli *c, struct directory *d, st
     if (d->path == NULL) {
         return cli_fail(c, CLI_USAGE, "--data-dir DIR is needed: the node's data_dir, on its machine");
     }
-    while (source->lanes_count < LANES_MAX && lane_path(d, source->lanes_count, path)) {
-        source->lanes_count++;
+    for (size_t i = 0; i < LANES_MAX; i++) {
+        source->lanes_count = lane_path(d, i, path) ? i + 1 : source->lanes_count;
     }
-    return source->lanes_count > 0
+    return lane_path(d, 0, path)
                ? CLI_DONE
                : cli_fail(c, CLI_FAILED, "%s holds no lane-0: it is no node's data directory (data_dir)",
                           d->path);
@@ -166,6 +171,12 @@ static enum cli_exit show_taken(const struct cli *c, const struct take_result *t
     CHECK(json_object_set_new(o, "damaged", json_integer((json_int_t)taken->damaged)) == 0);
     cli_show(c, o);
     json_decref(o);
+    if (taken->lost_lane != 0) {
+        return cli_fail(c, CLI_CORRUPT,
+                        "lane-%u of the data directory is missing or empty, and its groups are not in this "
+                        "backup: bring it back, or take one of another node, too",
+                        taken->lost_lane);
+    }
     return taken->damaged == 0
                ? CLI_DONE
                : cli_fail(c, CLI_CORRUPT,
@@ -205,7 +216,7 @@ static enum cli_exit take(struct cli *c, bool must_be_stopped)
     if (status != CLI_DONE) {
         return status;
     }
-    if (err == SG_OK && taken.damaged == 0) {
+    if (err == SG_OK && taken.damaged == 0 && taken.lost_lane == 0) {
         take_note(d.path);
     }
     return err == SG_OK ? show_taken(c, &taken) : failed(c, err, why);

@@ -309,11 +309,45 @@ static enum sg_err begin(const struct take_options *o, struct kv *kv, struct kv_
     return err;
 }
 
+/* The number behind "cluster/node/". */
+static enum sg_err shared_by_owner(struct kv *kv, struct kv_txn *txn, uint64_t *out)
+{
+    struct span owner = SPAN_NONE;
+    enum sg_err err = meta_get(kv, txn, META_OWNER, &owner);
+    size_t at = owner.n;
+    while (at > 0 && owner.p[at - 1] != '/') {
+        at--;
+    }
+    for (*out = 0; at < owner.n && owner.p[at] >= '0' && owner.p[at] <= '9'; at++) {
+        *out = 10 * *out + (uint64_t)(owner.p[at] - '0');
+    }
+    return err;
+}
+
+enum sg_err take_used_lanes(struct kv *kv, struct kv_txn *txn, uint32_t *out)
+{
+    struct own_lanes own;
+    enum sg_err err = own_lanes_get(kv, txn, &own);
+    err = err == SG_OK && own.generation == 0 ? shared_by_owner(kv, txn, &own.shared) : err;
+    *out = 1;
+    for (unsigned i = 1; err == SG_OK && i < LANES_MAX; i++) {
+        *out |= i < own.shared || own.group[i] != 0 ? 1u << i : 0;
+    }
+    return err;
+}
+
+bool take_is_blank(struct kv *kv, struct kv_txn *txn)
+{
+    struct span identity;
+    return meta_get(kv, txn, META_IDENTITY, &identity) == SG_NOTFOUND;
+}
+
 /* Who has a lane of its own, by the first lane's store. */
-static enum sg_err read_own_lanes(struct kv *kv, struct kv_txn *txn, struct own_lanes *out, char *why,
-                                  size_t why_size)
+static enum sg_err read_own_lanes(struct kv *kv, struct kv_txn *txn, struct own_lanes *out, uint32_t *used,
+                                  char *why, size_t why_size)
 {
     enum sg_err err = own_lanes_get(kv, txn, out);
+    err = err == SG_OK ? take_used_lanes(kv, txn, used) : err;
     if (err != SG_OK) {
         (void)snprintf(why, why_size, "%s: %s", kv->name, err == SG_CORRUPT ? kv_damage() : sg_err_text(err));
     }
@@ -325,13 +359,14 @@ static enum sg_err nothing_moved(const struct take_source *source, const struct 
                                  size_t why_size)
 {
     struct own_lanes now = {.generation = 0};
+    uint32_t used;
     struct kv *kv;
     struct kv_txn *txn;
     enum sg_err err = source->open(source->impl, 0, &kv, &txn, why, why_size);
     if (err != SG_OK) {
         return err;
     }
-    err = read_own_lanes(kv, txn, &now, why, why_size);
+    err = read_own_lanes(kv, txn, &now, &used, why, why_size);
     source->close(source->impl);
     if (err == SG_OK && now.generation != own->generation) {
         (void)snprintf(why, why_size, "a routing number went to another lane meanwhile: take it again");
@@ -345,19 +380,28 @@ enum sg_err take_all(const struct take_options *o, struct take_result *out, char
     const struct take_source *source = o->source;
     struct archive_writer *w = NULL;
     struct own_lanes own = {.generation = 0};
+    uint32_t used = 1;
     enum sg_err err = SG_OK;
     *out = (struct take_result){.groups = 0};
-    for (size_t i = 0; err == SG_OK && i < source->lanes_count; i++) {
+    for (unsigned i = 0; err == SG_OK && i < LANES_MAX; i++) {
         struct kv *kv;
         struct kv_txn *txn;
-        err = source->open(source->impl, i, &kv, &txn, why, why_size);
+        if ((used >> i & 1) == 0) {
+            continue;
+        }
+        err = i < source->lanes_count ? source->open(source->impl, i, &kv, &txn, why, why_size) : SG_NOTFOUND;
+        if (i > 0 && (err == SG_NOTFOUND || (err == SG_OK && take_is_blank(kv, txn)))) {
+            out->lost_lane = i; /* The others may be all that is left of their groups. */
+        }
         if (err == SG_OK) {
             err = i == 0 ? begin(o, kv, txn, out, &w, why, why_size) : SG_OK;
-            err = err == SG_OK && i == 0 ? read_own_lanes(kv, txn, &own, why, why_size) : err;
+            err = err == SG_OK && i == 0 ? read_own_lanes(kv, txn, &own, &used, why, why_size) : err;
             err = err == SG_OK ? take_lane(w, source, i, kv, &txn, &own, out, why, why_size) : err;
             if (txn != NULL) {
                 source->close(source->impl);
             }
+        } else if (err == SG_NOTFOUND && i > 0) {
+            err = SG_OK;
         }
     }
     err = err == SG_OK ? nothing_moved(source, &own, why, why_size) : err;

@@ -3,6 +3,8 @@ that crosses lanes: requests, answers, orders from the catalog, peers that come
 and go, status, leaving."""
 
 import json
+import os
+import shutil
 import threading
 
 from bank import Bank, Ledger
@@ -113,6 +115,34 @@ def test_more_lanes_by_a_restart():
             check("snapshot" not in node.log_text()[mark:], "its replicas are its own, not copies of the leaders'")
         for aba in numbers:
             same(c.ask("shards", "show", aba)["pending"]["entries"], 9, f"pending entries of {aba}")
+
+
+def test_lanes_that_are_lost_or_left_over():
+    numbers = [routing_number(500 + i) for i in range(8)]
+    with Cluster(settings={"lanes": 3}) as c:
+        c.start()
+        for aba in numbers:
+            Bank(c, aba)
+        c.apply(settings(*numbers))
+        for aba in numbers:
+            c.hashes_equal(aba)
+        node = c.nodes[0]
+        node.kill()
+
+        def take(name, status):
+            return c.ask("backup", "take", "--data-dir", node.dir, "--out", name, status=status)["groups"]
+
+        os.mkdir(os.path.join(node.dir, "lane-3"))  # As by a start with more lanes that was killed at once.
+        same(take("whole", 0), 10, "groups beside a lane that nobody uses")
+
+        shutil.rmtree(os.path.join(node.dir, "lane-3"))
+        shutil.rmtree(os.path.join(node.dir, "lane-1"))
+        for how in ("missing", "empty"):
+            left = c.ask("shards", "list", "--data-dir", node.dir, status=6)["shards"]
+            same(take(how, 6), len(left) + 2, f"groups beside a lane that is {how}")
+            check("lane-1" in c.run("journal", "check", node.dir, status=6).stderr, "the lane is named")
+            node.start().may_die = True
+            check(node.wait_end() != 0, "a node runs without one of its lanes")
 
 
 class Payments:
