@@ -328,7 +328,8 @@ static enum sg_err lanes_note(struct node *n, bool is_spread)
     if (err != SG_OK) {
         return err;
     }
-    n->own_lanes.generation += 2; /* As in own_lanes_keep(). */
+    /* As in own_lanes_keep(): a start's record is newer than that of a change whose commit was interrupted. */
+    n->own_lanes.generation += is_spread ? 1 : 2;
     owner_text(n, owner, sizeof owner);
     owner_with_journal(span_str(owner), &text);
     err = own_lanes_put(kv, txn, &n->own_lanes);

@@ -250,13 +250,26 @@ static enum sg_err fail_a_commit(void *impl, enum mem_kv_op op)
     return op == MEM_KV_COMMIT && (*left)-- <= 0 ? SG_IO : SG_OK;
 }
 
+static struct own_lanes record_of(struct node_world *w)
+{
+    struct kv kv;
+    struct own_lanes own;
+    struct kv_txn *txn = mem_kv_begin_durable(node_world_disk(w, 0, 0), &kv);
+    assert_int_equal(own_lanes_get(&kv, txn, &own), SG_OK);
+    kv_abort(&kv, txn);
+    kv_close(&kv);
+    return own;
+}
+
 /* Until it gets through. Afterwards the node goes on with the number that its directory has, and the next try must not believe
- * what this one has left. */
+ * what this one has left. Nor must who makes the store anew from its pages believe the record of a commit that failed. */
 static void more_lanes_end_at_any_commit_and_nothing_is_lost(void **state)
 {
     (void)state;
     enum sg_err err = SG_IO;
     int commits = 0;
+    uint64_t kept_generation = 0; /* Of the start behind the last try that changed nothing. */
+    uint64_t raised_generation = UINT64_MAX;
     for (; err != SG_OK; commits++) {
         struct node_world *w = with_two_lanes();
         int left = commits;
@@ -272,10 +285,17 @@ static void more_lanes_end_at_any_commit_and_nothing_is_lost(void **state)
         if (err == SG_OK || node_world_start(w, 0) == SG_OK) {
             node_world_kill(w, 0);
         }
+        struct own_lanes own = record_of(w);
+        if (own.shared == 2) {
+            kept_generation = own.generation;
+        } else if (own.generation < raised_generation) {
+            raised_generation = own.generation;
+        }
         assert_true(starts_with_all(w, 3 + (size_t)commits % 2));
         node_world_free(w);
     }
     assert_true(commits > 6);
+    assert_true(kept_generation > raised_generation);
 }
 
 static void put_stale_replica(struct node_world *w, size_t lane, uint64_t group)
