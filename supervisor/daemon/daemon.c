@@ -274,6 +274,20 @@ static bool on_sign(void *impl, struct span data, struct bytes *signature, struc
     return daemon_has_tls(d) && tls_identity_sign(d->certificates.nodes, data, signature, certificate);
 }
 
+/* The node runs, so nothing in them counts. But they take room, and have payments that no retention and no new key reaches. */
+static void tell_unused_lanes(const struct daemon *d)
+{
+    struct log_scope scope = {.node = d->config->node};
+    char path[ADDRESS_SIZE_MAX + 16];
+    for (size_t i = d->lanes_count; i < LANES_MAX; i++) {
+        (void)snprintf(path, sizeof path, "%s/lane-%zu", d->config->data_dir, i);
+        if (access(path, F_OK) == 0) {
+            logger_line(LOG_WARN, &scope, "lane.unused",
+                        "dir=%s remedy=\"remove it: it is left of a start with more lanes\"", LOG_TEXT(path));
+        }
+    }
+}
+
 static bool node_make(struct daemon *d)
 {
     const struct node_config *c = d->config;
@@ -328,6 +342,7 @@ static bool node_make(struct daemon *d)
     participants_begin(&d->participants, uvloop_seam(d->lanes[0].loop), on_participants_trouble, d);
     err = node_new(&options, &d->node, why, sizeof why);
     if (err == SG_OK) {
+        tell_unused_lanes(d);
         backups_begin(c, &options, d->node);
     }
     keyring_wipe(key, sizeof key);

@@ -370,7 +370,7 @@ static enum sg_err lanes_may_change(const struct node *n, const struct made_for 
  * (storage/own_lanes.h), and whenever the node dies, its next start finds each replica whole in exactly one lane:
  *
  *   - The record says the old number before anything is copied. The copies are left over until the last commit here, and a
- *     start with either number removes them.
+ *     start removes them from each lane that it has.
  *   - With that commit the copies count. All of them were committed before, and nothing has run since. What the old lanes have
  *     is left over, and the running node removes it.
  *

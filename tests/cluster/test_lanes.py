@@ -134,6 +134,8 @@ def test_lanes_that_are_lost_or_left_over():
 
         os.mkdir(os.path.join(node.dir, "lane-3"))  # As by a start with more lanes that was killed at once.
         same(take("whole", 0), 10, "groups beside a lane that nobody uses")
+        check("lane-3" in node.start().wait_log("lane.unused"), "the node says what can go")
+        node.kill()
 
         shutil.rmtree(os.path.join(node.dir, "lane-3"))
         shutil.rmtree(os.path.join(node.dir, "lane-1"))
