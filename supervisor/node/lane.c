@@ -282,6 +282,7 @@ static void keys_run(struct task *t)
 {
     struct keys_order *order = CONTAINER_OF(t, struct keys_order, task);
     struct lane *l = order->lane;
+    l->key_told = keyring_wanted(l->keys);
     lane_stir_all(l);
     for (size_t i = 0; !l->leaving && i < l->slots_count; i++) {
         if (l->slots[i]->shard != NULL) {
@@ -441,11 +442,11 @@ out:
 
 /* --- Tick --------------------------------------------------------------------------------- */
 
-/* Slots at rest have the lane's level and its newest key, and lack nothing. */
+/* Slots at rest have the lane's level and the newest key that it was told of, and lack nothing. */
 static void slots_tick(struct lane *l, uint64_t now)
 {
     uint32_t lowest = 0;
-    uint32_t keyed = keyring_wanted(l->keys);
+    uint32_t keyed = l->key_told;
     uint32_t leaders = 0;
     uint64_t missing = 0;
     uint64_t rekey_left = 0;

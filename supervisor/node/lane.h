@@ -227,6 +227,7 @@ struct lane {
     _Atomic uint32_t level_lowest;         /* Of the shards led here; 0: none. For other threads to read. */
     _Atomic uint64_t rekey_left;           /* As shard_rekey_left(), of all; */
     _Atomic uint32_t keyed;                /* and the oldest shard_keyed(); 0: one of them says 0. */
+    uint32_t key_told;                     /* By lane_keys(); the keyring may be ahead. */
     const struct clock_board *clocks;      /* The node's. */
     enum duty_clock clock_verdict;         /* As last seen by lane_lead_tick(). */
     uint32_t clocks_off;                   /* And the members that are off, a bit each. */

@@ -70,12 +70,29 @@ static void the_first_payment_may_bring_the_key(void **state)
     node_world_free(w);
 }
 
+/* The keyring is all lanes', and a lane may tick before it is told of the change. */
+static void shards_at_rest_have_no_key_that_they_have_not_heard_of(void **state)
+{
+    (void)state;
+    struct node_world *w = with_a_key(3);
+    struct node *n = node_world_node(w, 0);
+    struct message_node_status status = {.keyed = 0};
+    assert_all_are_keyed(w);
+    assert_false(node_world_slot(w, 0, ABA_A)->is_stirred);
+    keyring_want(n->keys, 2);
+    node_world_advance(w, 1100);
+    node_keys_tell(n, &status);
+    assert_int_equal(status.keyed, 1);
+    node_world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_replica_that_went_to_another_lane_holds_nothing_up),
         cmocka_unit_test(nor_does_one_that_went_to_another_node),
         cmocka_unit_test(the_first_payment_may_bring_the_key),
+        cmocka_unit_test(shards_at_rest_have_no_key_that_they_have_not_heard_of),
     };
     hash_init();
     logger_set_level(LOG_ERROR);
