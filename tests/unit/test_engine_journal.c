@@ -164,6 +164,47 @@ static void answers_keep_their_order_beside_a_commit(void **state)
     rig_free(r);
 }
 
+static enum sg_err damaged_run(struct writer_job *job, struct kv *kv, struct kv_txn *txn)
+{
+    (void)job;
+    (void)kv;
+    (void)txn;
+    return SG_CORRUPT;
+}
+
+static void damaged_done(struct writer_job *job, enum sg_err err)
+{
+    (void)job;
+    assert_int_equal(err, SG_CORRUPT);
+}
+
+/* Entries that are read from the log end a job where it finds them too large. Another group's damage makes it run again. */
+static void an_apply_that_runs_again_ends_where_it_did(void **state)
+{
+    (void)state;
+    static const uint8_t large[APPLY_SIZE_MAX_BYTES * 3 / 4];
+    struct writer_job other = {.run = damaged_run, .done = damaged_done};
+    struct rig *r = rig_new(3);
+    struct kv_txn *txn;
+    assert_int_equal(kv_begin(&r->kv, true, &txn), SG_OK);
+    for (uint64_t index = 2; index <= 4; index++) {
+        const struct log_entry e = {index, 1, RAFT_COMMAND, span_of(large, sizeof large)};
+        assert_int_equal(log_append(&r->kv, txn, RIG_GROUP, &e, 1), SG_OK);
+    }
+    assert_int_equal(kv_commit(&r->kv, txn), SG_OK);
+    rig_journal(r);
+    assert_int_equal(rig_open(r), SG_OK);
+    rig_append(r, 2, 1, 4, 1, 4, ones, 0);
+    (void)test_loop_run(r->loop);
+    assert_int_equal(rig_status(r).ran_index, 4);
+    assert_int_equal(rig_status(r).applied_index, 0);
+    writer_submit(r->writer, &other);
+    rig_run(r);
+    assert_false(rig_status(r).is_rebuilding);
+    assert_int_equal(rig_status(r).applied_index, 4);
+    rig_free(r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +212,7 @@ int main(void)
         cmocka_unit_test(what_was_told_of_is_written_into_a_damaged_log),
         cmocka_unit_test(answers_keep_their_order_beside_a_commit),
         cmocka_unit_test(a_question_makes_the_store_commit),
+        cmocka_unit_test(an_apply_that_runs_again_ends_where_it_did),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

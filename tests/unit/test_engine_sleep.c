@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "proto/base/fault.h"
+#include "shard/engine/engine.h"
 #include "tests/support/engine_cluster.h"
 
 #define SEEDS 12
@@ -225,6 +226,49 @@ static void a_replica_that_was_away_gets_what_it_missed(void **state)
     assert_true(is_brought_level(5));
 }
 
+/* Its beats name the epoch that they did, and nobody has given it up. */
+static void so_does_one_whose_connection_broke_for_a_moment(void **state)
+{
+    (void)state;
+    size_t leader;
+    struct cluster *c = sleeping(10, 3, &leader);
+    size_t away = (leader + 1) % 3;
+    struct dormitory *d = cluster_group(c, leader)->o.dormitory;
+    cluster_advance(c, 2ull * COMPARE_EVERY_MS); /* An answer about states makes the leader look, too. */
+    dormitory_link(d, away + 1, false);
+    cluster_cut(c, leader, away, true);
+    assert_true(cluster_propose(c, leader, 16));
+    cluster_advance(c, 2ull * HEARTBEAT_MS);
+    assert_true(group_is_asleep(cluster_group(c, leader)));
+    cluster_heal(c);
+    dormitory_link(d, away + 1, true);
+    cluster_advance(c, 2ull * HEARTBEAT_MS + 10);
+    assert_int_equal(cluster_status(c, away).last_index, cluster_status(c, leader).last_index);
+    end(c);
+}
+
+static bool is_no_heartbeat(void *arg, size_t from, size_t to, const struct message *m)
+{
+    (void)arg;
+    (void)from;
+    (void)to;
+    return m->kind != MESSAGE_APPEND_ENTRIES || m->append_entries.entries_count > 0;
+}
+
+static void who_has_not_heard_of_the_commit_stays_awake(void **state)
+{
+    (void)state;
+    size_t leader;
+    struct cluster *c = sleeping(11, 3, &leader);
+    cluster_advance(c, 2ull * COMPARE_EVERY_MS); /* A question tells of the commit, too. */
+    cluster_set_filter(c, is_no_heartbeat, NULL);
+    assert_true(cluster_propose(c, leader, 16));
+    cluster_advance(c, 3ull * HEARTBEAT_MS);
+    assert_int_equal(cluster_acked(c), 2);
+    assert_int_equal(asleep(c, 3), 0);
+    end(c);
+}
+
 struct heartbeats {
     size_t round;
     uint64_t round_ms;
@@ -349,6 +393,8 @@ int main(void)
         cmocka_unit_test(a_mark_in_sleep_costs_no_election),
         cmocka_unit_test(who_is_cut_from_the_leader_alone_deposes_nobody),
         cmocka_unit_test(planted_bugs_are_found),
+        cmocka_unit_test(so_does_one_whose_connection_broke_for_a_moment),
+        cmocka_unit_test(who_has_not_heard_of_the_commit_stays_awake),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

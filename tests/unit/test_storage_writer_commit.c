@@ -150,6 +150,28 @@ static void a_job_sees_what_is_being_committed(void **state)
     assert_int_equal(stored(f), 3);
 }
 
+/* The jobs of a large commit are told in several turns, and the next one begins in the first of them. */
+static void a_job_sees_the_commit_behind_a_large_one(void **state)
+{
+    struct fixture *f = *state;
+    enum { MANY = 3 * WRITER_DONE_JOBS };
+    static struct count many[MANY];
+    struct count b = {0}, c = {0};
+    test_loop_hold_done(f->t, WORKER_COMMIT);
+    for (size_t i = 0; i < MANY; i++) {
+        submit(f, &many[i], i + 1 < MANY);
+    }
+    submit(f, &b, false);
+    test_loop_release(f->t, WORKER_COMMIT);
+    test_loop_hold(f->t, WORKER_COMMIT);
+    (void)test_loop_run(f->t);
+    assert_true(many[MANY - 1].is_done);
+    assert_false(b.is_done);
+    submit(f, &c, false);
+    assert_int_equal(c.found, MANY + 1);
+    release(f);
+}
+
 static void damage_takes_back_its_own_job_alone(void **state)
 {
     struct fixture *f = *state;
@@ -280,6 +302,7 @@ int main(void)
         TEST(jobs_wait_for_a_reader),
         TEST(a_failed_commit_is_final),
         TEST(a_record_with_a_rotten_key_is_removed_in_the_store_itself),
+        TEST(a_job_sees_the_commit_behind_a_large_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

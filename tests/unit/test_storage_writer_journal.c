@@ -227,6 +227,27 @@ static void the_journal_keeps_what_ran_beside_a_commit(void **state)
     fault_set_bugs("");
 }
 
+static void a_start_puts_in_what_ran_beside_the_last_commit(void **state)
+{
+    struct fixture *f = *state;
+    struct job a = job_make(f, 'a', true), b = job_make(f, 'b', true), c = job_make(f, 'c', false);
+    uint64_t replayed = 0;
+    c.job.lazy = true;
+    test_loop_hold(f->t, WORKER_COMMIT);
+    writer_submit(f->w, &a.job);
+    test_loop_advance(f->t, WRITER_LATE_MS);
+    writer_submit(f->w, &b.job);
+    writer_submit(f->w, &c.job); /* So that b runs. */
+    (void)test_loop_run(f->t);
+    test_loop_release(f->t, WORKER_COMMIT);
+    (void)test_loop_run(f->t);
+    assert_string_equal(f->order, "ABa");
+    crash(f);
+    begin(f, &replayed);
+    assert_int_equal(replayed, 1);
+    assert_true(is_stored(f, 'b'));
+}
+
 static void the_store_runs_nothing_before_the_journal_has_it(void **state)
 {
     struct fixture *f = *state;
@@ -462,6 +483,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_failed_journal_is_final, setup, teardown),
         cmocka_unit_test_setup_teardown(a_failure_is_told_when_nothing_is_at_work, setup, teardown),
         cmocka_unit_test_setup_teardown(what_was_told_of_is_never_left_out, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_start_puts_in_what_ran_beside_the_last_commit, setup, teardown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -9,6 +9,7 @@
 
 #include "proto/base/fault.h"
 #include "storage/log.h"
+#include "storage/mem_disk.h"
 #include "tests/support/node_check.h"
 
 /* Nodes of two lanes; the second one is for one shard alone. */
@@ -353,6 +354,54 @@ static void more_lanes_are_refused_with_what_to_do(void **state)
     node_world_free(w);
 }
 
+static void more_lanes_make_up_for_none_that_is_lost(void **state)
+{
+    (void)state;
+    struct node_world *w = with_two_lanes();
+    mem_kv_wipe(node_world_disk(w, 0, 1));
+    mem_disk_wipe(node_world_journal(w, 0, 1));
+    node_world_set_own_lanes(w, 1);
+    assert_int_equal(node_world_start(w, 0), SG_REFUSED);
+    assert_non_null(strstr(node_world_why(w), "the store of lane 1 is empty"));
+    node_world_free(w);
+}
+
+static void more_lanes_wait_until_no_earlier_program_can_come_back(void **state)
+{
+    (void)state;
+    struct node_world *w = node_world_new(3, 2);
+    node_world_set_own_lanes(w, 1);
+    node_world_set_level(w, 1, LEVEL_MIN);
+    node_world_start_all(w);
+    assert_true(node_world_formed(w, 15000));
+    node_world_kill(w, 0);
+    node_world_set_own_lanes(w, 0);
+    assert_int_equal(node_world_start(w, 0), SG_REFUSED);
+    assert_non_null(strstr(node_world_why(w), "upgrade finalize"));
+    node_world_free(w);
+}
+
+/* A node that never had lanes for one shard has no record, and then all that any of its stores has counts. */
+static void the_old_number_is_noted_before_the_first_copy(void **state)
+{
+    (void)state;
+    struct node_world *w = with_two_lanes();
+    struct kv kv;
+    struct kv_txn *txn;
+    mem_kv_open(node_world_disk(w, 0, 0), &kv);
+    assert_int_equal(kv_begin(&kv, true, &txn), SG_OK);
+    assert_int_equal(kv_del(&kv, txn, KV_META, span_str("nown-lanes")), SG_OK);
+    assert_int_equal(kv_del(&kv, txn, KV_LOG, span_str("own-lanes")), SG_OK);
+    assert_int_equal(kv_commit(&kv, txn), SG_OK);
+    kv_close(&kv);
+    assert_int_equal(record_of(w).generation, 0);
+    mem_kv_set_free_bytes(node_world_disk(w, 0, 2), STORE_FREE_SPACE_MIN_BYTES);
+    node_world_set_own_lanes(w, 1);
+    assert_int_equal(node_world_start(w, 0), SG_REFUSED);
+    assert_int_equal(record_of(w).shared, 2);
+    node_world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -366,6 +415,9 @@ int main(void)
         cmocka_unit_test(more_lanes_end_at_any_commit_and_nothing_is_lost),
         cmocka_unit_test(what_was_left_in_a_new_lane_does_not_count),
         cmocka_unit_test(more_lanes_are_refused_with_what_to_do),
+        cmocka_unit_test(more_lanes_make_up_for_none_that_is_lost),
+        cmocka_unit_test(more_lanes_wait_until_no_earlier_program_can_come_back),
+        cmocka_unit_test(the_old_number_is_noted_before_the_first_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
