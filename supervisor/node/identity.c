@@ -328,7 +328,8 @@ static enum sg_err lanes_note(struct node *n, bool is_spread)
     if (err != SG_OK) {
         return err;
     }
-    n->own_lanes.generation += 2; /* As in own_lanes_keep(). */
+    /* As in own_lanes_keep(): a start's record is newer than that of a change whose commit was interrupted. */
+    n->own_lanes.generation += is_spread ? 1 : 2;
     owner_text(n, owner, sizeof owner);
     owner_with_journal(span_str(owner), &text);
     err = own_lanes_put(kv, txn, &n->own_lanes);
@@ -369,7 +370,7 @@ static enum sg_err lanes_may_change(const struct node *n, const struct made_for 
  * (storage/own_lanes.h), and whenever the node dies, its next start finds each replica whole in exactly one lane:
  *
  *   - The record says the old number before anything is copied. The copies are left over until the last commit here, and a
- *     start with either number removes them.
+ *     start removes them from each lane that it has.
  *   - With that commit the copies count. All of them were committed before, and nothing has run since. What the old lanes have
  *     is left over, and the running node removes it.
  *

@@ -6,6 +6,7 @@
 #include <cmocka.h>
 
 #include "proto/base/fault.h"
+#include "shard/engine/engine.h"
 #include "tests/support/engine_cluster.h"
 
 #define SEEDS 12
@@ -166,6 +167,41 @@ static void a_leader_without_a_majority_steps_down(void **state)
     assert_true(steps_down_alone(4));
 }
 
+/* Awake, it steps down an election timeout after the last answer, and its followers stand one later. */
+static void a_deaf_leader_is_replaced_as_soon_as_awake(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        size_t leader;
+        struct cluster *c = sleeping(seed, 3, &leader);
+        cluster_advance(c, 5ull * ELECTION_TIMEOUT_MS);
+        cluster_cut(c, (leader + 1) % 3, leader, true);
+        cluster_cut(c, (leader + 2) % 3, leader, true);
+        assert_in_range(until_replaced(c, leader, 4ull * ELECTION_TIMEOUT_MS), 1,
+                        2 * ELECTION_TIMEOUT_MS + 2 * HEARTBEAT_MS);
+        end(c);
+    }
+}
+
+/* The answers to its heartbeat are in time, though it had given up the beats. */
+static void a_leader_that_hears_again_stays(void **state)
+{
+    (void)state;
+    size_t leader;
+    struct cluster *c = sleeping(9, 3, &leader);
+    uint64_t term = cluster_status(c, leader).term;
+    cluster_cut(c, (leader + 1) % 3, leader, true);
+    cluster_cut(c, (leader + 2) % 3, leader, true);
+    while (group_is_asleep(cluster_group(c, leader))) {
+        cluster_advance(c, 1);
+    }
+    cluster_heal(c);
+    cluster_advance(c, 3ull * ELECTION_TIMEOUT_MS);
+    assert_int_equal(cluster_status(c, leader).term, term);
+    assert_int_equal(asleep(c, 3), 3);
+    end(c);
+}
+
 static bool is_brought_level(uint64_t seed)
 {
     size_t leader;
@@ -188,6 +224,49 @@ static void a_replica_that_was_away_gets_what_it_missed(void **state)
 {
     (void)state;
     assert_true(is_brought_level(5));
+}
+
+/* Its beats name the epoch that they did, and nobody has given it up. */
+static void so_does_one_whose_connection_broke_for_a_moment(void **state)
+{
+    (void)state;
+    size_t leader;
+    struct cluster *c = sleeping(10, 3, &leader);
+    size_t away = (leader + 1) % 3;
+    struct dormitory *d = cluster_group(c, leader)->o.dormitory;
+    cluster_advance(c, 2ull * COMPARE_EVERY_MS); /* An answer about states makes the leader look, too. */
+    dormitory_link(d, away + 1, false);
+    cluster_cut(c, leader, away, true);
+    assert_true(cluster_propose(c, leader, 16));
+    cluster_advance(c, 2ull * HEARTBEAT_MS);
+    assert_true(group_is_asleep(cluster_group(c, leader)));
+    cluster_heal(c);
+    dormitory_link(d, away + 1, true);
+    cluster_advance(c, 2ull * HEARTBEAT_MS + 10);
+    assert_int_equal(cluster_status(c, away).last_index, cluster_status(c, leader).last_index);
+    end(c);
+}
+
+static bool is_no_heartbeat(void *arg, size_t from, size_t to, const struct message *m)
+{
+    (void)arg;
+    (void)from;
+    (void)to;
+    return m->kind != MESSAGE_APPEND_ENTRIES || m->append_entries.entries_count > 0;
+}
+
+static void who_has_not_heard_of_the_commit_stays_awake(void **state)
+{
+    (void)state;
+    size_t leader;
+    struct cluster *c = sleeping(11, 3, &leader);
+    cluster_advance(c, 2ull * COMPARE_EVERY_MS); /* A question tells of the commit, too. */
+    cluster_set_filter(c, is_no_heartbeat, NULL);
+    assert_true(cluster_propose(c, leader, 16));
+    cluster_advance(c, 3ull * HEARTBEAT_MS);
+    assert_int_equal(cluster_acked(c), 2);
+    assert_int_equal(asleep(c, 3), 0);
+    end(c);
 }
 
 struct heartbeats {
@@ -236,6 +315,43 @@ static void a_follower_that_stood_still_disturbs_nobody(void **state)
     end(c);
 }
 
+/* Rows are applied in sleep, and the mark that follows is a step of libraft which no leader has caused. */
+static void a_mark_in_sleep_costs_no_election(void **state)
+{
+    (void)state;
+    struct cluster *c = cluster_new(&(struct cluster_options){
+        .seed = 8, .nodes_count = 3, .disk_max_ms = 2, .has_journal = true, .may_sleep = true});
+    size_t leader = cluster_wait_leader(c, 3ull * ELECTION_TIMEOUT_MS);
+    uint64_t term = cluster_status(c, leader).term;
+    while (cluster_status(c, leader).last_index < 2 * TRAILING_ENTRIES_MIN) {
+        assert_true(cluster_propose(c, leader, 16));
+        cluster_advance(c, 2);
+    }
+    cluster_advance(c, DROWSY_MS);
+    assert_true(cluster_propose(c, leader, 16));
+    cluster_advance(c, 3ull * ELECTION_TIMEOUT_MS);
+    assert_int_not_equal(cluster_status(c, (leader + 1) % 3).mark_index, 0);
+    assert_int_equal(cluster_status(c, leader).term, term);
+    assert_int_equal(asleep(c, 3), 3);
+    end(c);
+}
+
+/* Its pre-votes wake the third one, and never reach the leader. */
+static void who_is_cut_from_the_leader_alone_deposes_nobody(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        size_t leader;
+        struct cluster *c = sleeping(seed, 3, &leader);
+        uint64_t term = cluster_status(c, leader).term;
+        cluster_cut(c, leader, (leader + 1) % 3, true);
+        cluster_cut(c, (leader + 1) % 3, leader, true);
+        cluster_advance(c, 10ull * ELECTION_TIMEOUT_MS);
+        assert_int_equal(cluster_status(c, (leader + 2) % 3).term, term);
+        end(c);
+    }
+}
+
 static void planted_bugs_are_found(void **state)
 {
     (void)state;
@@ -269,10 +385,16 @@ int main(void)
         cmocka_unit_test(a_dead_leader_is_replaced_at_once),
         cmocka_unit_test(a_leader_that_stops_in_its_sleep_is_missed),
         cmocka_unit_test(a_leader_without_a_majority_steps_down),
+        cmocka_unit_test(a_deaf_leader_is_replaced_as_soon_as_awake),
+        cmocka_unit_test(a_leader_that_hears_again_stays),
         cmocka_unit_test(a_replica_that_was_away_gets_what_it_missed),
         cmocka_unit_test(followers_that_hear_by_turns_sleep_all_the_same),
         cmocka_unit_test(a_follower_that_stood_still_disturbs_nobody),
+        cmocka_unit_test(a_mark_in_sleep_costs_no_election),
+        cmocka_unit_test(who_is_cut_from_the_leader_alone_deposes_nobody),
         cmocka_unit_test(planted_bugs_are_found),
+        cmocka_unit_test(so_does_one_whose_connection_broke_for_a_moment),
+        cmocka_unit_test(who_has_not_heard_of_the_commit_stays_awake),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
