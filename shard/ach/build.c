@@ -71,9 +71,10 @@ static void put_day(uint8_t *p, struct day day)
  * identifications, remittance data), which are matched byte by byte. */
 static void put_name_text(const struct file_writer *w, uint8_t *p, size_t size, struct span s)
 {
-    put_text(p, size, s);
-    if (w->is_upper) {
-        put_upper(p, s.n < size ? s.n : size);
+    if (w->is_upper && s.n <= size) {
+        put_upper_of(p, s.p, s.n);
+    } else {
+        put_text(p, size, s);
     }
 }
 #define PUT_NAME(w, record, field, s) put_name_text((w), (record) + field##_AT, field##_SIZE, (s))
@@ -320,6 +321,21 @@ static size_t batch_extent(const struct settings *s, const struct ach_entry *ent
     return n;
 }
 
+/* Transfers lie in the order of acceptance, and their texts apart from them: in the order of the file each is a wait for
+ * memory. So a transfer is asked for eight entries ahead, and its texts when it has come. */
+static inline __attribute__((always_inline)) void fetch_ahead(const struct ach_entry *entries, size_t count)
+{
+    if (count <= 8) {
+        return;
+    }
+    for (size_t at = 0; at < sizeof(struct transfer); at += 64) {
+        __builtin_prefetch((const char *)entries[8].transfer + at);
+    }
+    __builtin_prefetch(entries[4].transfer->account.p);
+    __builtin_prefetch(entries[4].transfer->name.p);
+    __builtin_prefetch(entries[4].transfer->individual_id.p);
+}
+
 /* One batch: the leading entries that share the first one's. Returns how many;
  * 0 when its originator is not in the settings, or w->err. */
 static size_t write_batch(struct file_writer *w, const struct ach_entry *entries, size_t count)
@@ -339,6 +355,7 @@ static size_t write_batch(struct file_writer *w, const struct ach_entry *entries
     write_batch_header(w, &b, &entries[0]);
     for (size_t i = 0; i < n && w->err == SG_OK; i++) {
         CHECK_IMPLIES(i > 0, entries[i].seq > entries[i - 1].seq);
+        fetch_ahead(entries + i, count - i);
         write_entry(w, &b, &entries[i]);
     }
     if (w->err != SG_OK) {

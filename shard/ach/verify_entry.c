@@ -144,7 +144,15 @@ static enum sg_err entry_fields(struct verifier *v, const uint8_t *record, bool 
     return SG_OK;
 }
 
-/* Both parts have a fixed width, so their order as characters is their order. */
+/* Both parts of a trace number have a fixed width, so their order as characters is their order. */
+static bool is_behind(const uint8_t *trace, const uint8_t *other)
+{
+    uint64_t head = be64_get(trace);
+    return head != be64_get(other)
+               ? head > be64_get(other)
+               : be64_get(trace + ED_TRACE_SIZE - 8) > be64_get(other + ED_TRACE_SIZE - 8);
+}
+
 static enum sg_err entry_trace(struct verifier *v, const uint8_t *trace, bool is_own)
 {
     const uint8_t **first = is_own ? &v->first_offset : &v->first_trace;
@@ -152,8 +160,8 @@ static enum sg_err entry_trace(struct verifier *v, const uint8_t *trace, bool is
     if (memcmp(trace, v->header + BH_ODFI_AT, BH_ODFI_SIZE) != 0) {
         return verify_fail(v, "the trace number does not begin with the originating DFI");
     }
-    if ((*first != NULL && memcmp(trace, *last, ED_TRACE_SIZE) <= 0) ||
-        (is_own && (v->trace == NULL || memcmp(trace, v->trace, ED_TRACE_SIZE) <= 0))) {
+    if ((*first != NULL && !is_behind(trace, *last)) ||
+        (is_own && (v->trace == NULL || !is_behind(trace, v->trace)))) {
         return verify_fail(v, "the trace number does not ascend");
     }
     *first = *first == NULL ? trace : *first;

@@ -24,6 +24,7 @@ bool verify_is_in_bounds(const struct ach_bounds *b, const uint8_t *record)
 {
     static const size_t places[] = {0, 16, 32, 48, 64, ACH_RECORD_SIZE - CHUNK_SIZE};
     chunk bad = {0};
+#pragma GCC unroll 6
     for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
         chunk text;
         chunk low;

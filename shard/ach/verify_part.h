@@ -92,14 +92,18 @@ static inline uint8_t verify_peek(const struct verifier *v)
     return v->line < v->lines_count ? v->file.p[v->line * v->stride] : 0;
 }
 
-/* The bounds have shown that these are digits. Four at a time: the chain of
- * dependent multiplications is what takes time. */
+/* The bounds have shown that these are digits. Eight at a time: neighbours are joined to pairs, pairs to fours,
+ * fours to the number. */
 static inline uint64_t verify_number(const uint8_t *p, size_t size)
 {
-    const uint64_t zeros = '0' * 1111ull;
     uint64_t n = 0;
-    for (; size >= 4; size -= 4, p += 4) {
-        n = n * 10000 + (p[0] * 1000ull + p[1] * 100ull + p[2] * 10ull + p[3] - zeros);
+    for (; size >= 8; size -= 8, p += 8) {
+        uint64_t x;
+        memcpy(&x, p, 8);
+        x &= 0x0F0F0F0F0F0F0F0Fu;
+        x = (x * 10 + (x >> 8)) & 0x00FF00FF00FF00FFu;
+        x = (x * 100 + (x >> 16)) & 0x0000FFFF0000FFFFu;
+        n = n * 100000000 + (uint32_t)(x * 10000 + (x >> 32));
     }
     for (; size > 0; size--, p++) {
         n = n * 10 + (uint64_t)(*p - '0');
