@@ -12,7 +12,8 @@ import time
 from setting import PLACE, number, table
 
 BIN = os.environ["SHARDGATE_BIN_DIR"]
-ENTRIES = min(number("--entries", 10_000_000), 10_000_000)  # So many trace numbers an originating bank has.
+ENTRIES_MAX = 9_999_964  # With headers and controls they fill the 999,999 blocks that a file control can count.
+ENTRIES = min(number("--entries", ENTRIES_MAX), ENTRIES_MAX)
 ROUNDS = number("--rounds", 3)
 BATCH = 900_000
 CENTS = 1000
