@@ -563,8 +563,9 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define INBOUND_WAIT_MS (15ull * 60000)      /* One that is empty, or ends in the middle, is told of then. */
 #define INBOUND_GIVE_UP_MS 3600000           /* And one of which only a part came. */
 #define INBOUND_NAME_SIZE_MAX 191            /* Of a file at the bank. */
-#define RETURNS_ITEMS 500                    /* Entries of such a file, applied by one command. */
-#define RETURNS_EVERY_MS 5                   /* and so often, while there are more; */
+#define RETURNS_ITEMS 500                    /* Entries of such a file, applied by one command, at most; */
+#define RETURNS_ITEMS_USUAL 128              /* so many hold the writer for a millisecond or two, */
+#define RETURNS_EVERY_MS 4                   /* so often, while there are more; */
 #define RETURNS_AT_ONCE 4                    /* so many such commands are under way. */
 #define REQUEUE_MEMBERS 300                  /* Payments of a rejected file, put back by one command; */
 #define REQUEUE_ENTRIES 200                  /* so many can be named, when it is not all of them. */

@@ -255,6 +255,8 @@ static enum sg_err resume(struct rows *r, const struct inbound_row *f, struct ac
     return err;
 }
 
+CHECK_STATIC(RETURNS_ITEMS_USUAL + 2 <= RETURNS_ITEMS, "the last items of a file fit its last command");
+
 /* Until there are enough, or the file is over. Behind its last byte at most two items follow: they belong to these. Not
  * all that comes has lines: however long one is, it is read to its end, for the next command can only begin before it. */
 static enum sg_err read_items(struct returns_read *read, const struct inbound_row *f,
@@ -275,7 +277,7 @@ static enum sg_err read_items(struct returns_read *read, const struct inbound_ro
         bool is_end = at >= f->size_bytes;
         while (err == SG_OK && !has_enough && ach_inbound_next(reader, &data, is_end, &item)) {
             err = take_item(read, &item);
-            has_enough = c->returns.items_count >= RETURNS_ITEMS - 2 &&
+            has_enough = c->returns.items_count >= RETURNS_ITEMS_USUAL &&
                          ach_inbound_place(reader).offset < f->size_bytes;
         }
         c->returns.is_last = err == SG_OK && is_end && !has_enough;
