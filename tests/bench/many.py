@@ -5,16 +5,15 @@ how long `status` and `shards list` take; what idle nodes cost, without a shard 
 SIGKILL of a node until the others lead what it led; and from the start of all three until every shard has a leader, and
 until each has taken a payment."""
 
-import json
 import os
 import signal
 import statistics
 import sys
 import time
 
-from setting import number, table
+from setting import load, number, table
 from bank import Bank
-from harness import Cluster, Failure, check, routing_number, same, settings, transfer, until
+from harness import Cluster, Failure, check, routing_number, settings, until
 
 SHARDS = number("--shards", 10000)
 IDLE_S = number("--idle-s", 10)
@@ -78,10 +77,10 @@ def kill_one(cluster):
 
 
 def pay_each(cluster, numbers):
-    text = "".join(json.dumps(transfer(aba)) + "\n" for aba in numbers)
-    done = cluster.cli("transfers", "submit", "-", "--timeout", f"{LIMIT_S}s", "-o", "json", given=text, limit=LIMIT_S)
-    check(done.returncode == 0, f"submit: {done.returncode} {done.stderr[-500:]}")
-    same([r["outcome"] for r in json.loads(done.stdout)["results"]], ["accepted"] * len(numbers), "outcomes")
+    """A thousand at a time, which a node holds: the tool asks eight, and that would be most of what is measured."""
+    for at in range(0, len(numbers), 1000):
+        some = numbers[at:at + 1000]
+        load(cluster, some, "--clients", len(some), "--count", len(some), "--prefix", "after")
 
 
 def restart_all(cluster, numbers):
@@ -95,7 +94,9 @@ def restart_all(cluster, numbers):
     wait_led(cluster, cluster.nodes)
     led = time.monotonic() - begun
     pay_each(cluster, numbers)
-    return led, time.monotonic() - begun
+    accepted = time.monotonic() - begun
+    until("each has its payment", lambda: all(s["pending_entries"] == 1 for s in cluster.ask("shards", "list")["shards"]))
+    return led, accepted
 
 
 def main():
