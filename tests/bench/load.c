@@ -147,6 +147,9 @@ static void send_request(struct client *c)
 static bool next_request(struct client *c)
 {
     struct bench *b = c->bench;
+    if (c->sequence > 0 && b->options.count == (uint64_t)b->options.clients * b->options.transfers) {
+        return false; /* One for each client: a quick one takes none from those that begin later. */
+    }
     uint64_t taken = atomic_fetch_add(&b->started, b->options.transfers);
     if (b->stopping || (b->options.count > 0 && taken >= b->options.count)) {
         return false;

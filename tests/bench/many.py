@@ -3,7 +3,7 @@
 --shards of them on three nodes, from one `apply` of a generated file. Measured are: until all have a leader;
 how long `status` and `shards list` take; what idle nodes cost, without a shard and with all of them; from
 SIGKILL of a node until the others lead what it led; and from the start of all three until every shard has a leader, and
-until each has taken a payment."""
+until each has taken a payment. Verbs and restarts are medians of five."""
 
 import os
 import signal
@@ -76,14 +76,14 @@ def kill_one(cluster):
     return took, led
 
 
-def pay_each(cluster, numbers):
+def pay_each(cluster, numbers, round_):
     """A thousand at a time, which a node holds: the tool asks eight, and that would be most of what is measured."""
     for at in range(0, len(numbers), 1000):
         some = numbers[at:at + 1000]
-        load(cluster, some, "--clients", len(some), "--count", len(some), "--prefix", "after")
+        load(cluster, some, "--clients", len(some), "--count", len(some), "--prefix", f"after-{round_}")
 
 
-def restart_all(cluster, numbers):
+def restart_all(cluster, numbers, round_):
     """Seconds until every shard has a leader; and until each has taken a payment."""
     for node in cluster.nodes:
         node.terminate()
@@ -93,9 +93,10 @@ def restart_all(cluster, numbers):
     cluster.start()
     wait_led(cluster, cluster.nodes)
     led = time.monotonic() - begun
-    pay_each(cluster, numbers)
+    pay_each(cluster, numbers, round_)
     accepted = time.monotonic() - begun
-    until("each has its payment", lambda: all(s["pending_entries"] == 1 for s in cluster.ask("shards", "list")["shards"]))
+    until("each has its payment",
+          lambda: all(s["pending_entries"] == round_ + 1 for s in cluster.ask("shards", "list")["shards"]))
     return led, accepted
 
 
@@ -113,7 +114,7 @@ def main():
         cpu, memory = idle(c, QUIET_S)
         status, listed = takes(c, "status"), takes(c, "shards", "list")
         killed, leaders = kill_one(c)
-        restarted, accepted = restart_all(c, numbers)
+        restarted, accepted = map(statistics.median, zip(*(restart_all(c, numbers, i) for i in range(LOOKS))))
     print(f"{SHARDS} routing numbers on three nodes, on one machine with {os.cpu_count()} cores, load "
           f"{os.getloadavg()[0]:.0f}.\n")
     table(["", "measured", "wanted"], [
