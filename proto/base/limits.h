@@ -417,11 +417,12 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define HELD_TELL_MS (24ll * 3600 * 1000) /* A held payment that is older is told of. */
 #define RETENTION_LOOKS_A_DAY 24          /* For what may go, */
 #define RETENTION_LOOK_MIN_MS 1000        /* also where tests have short days; */
-#define EXPIRE_ROWS 500                   /* so many rows go by one command, */
+#define EXPIRE_ROWS 500                   /* so many rows go by one command at most, */
+#define EXPIRE_ROWS_USUAL 100             /* usually: each costs its commit two scattered pages, */
+#define EXPIRE_EVERY_MS 20                /* and so often, while there are more. */
 #define ARCHIVES_MAX 1000                 /* Exports in one directory. */
 #define EXPORT_FILES 1000       /* Of a routing number, that one archive has; with their payments. */
 #define EXPORT_ROWS 100000      /* The same of what came back. */
-#define EXPIRE_EVERY_MS 20      /* and so often, while there are more. */
 #define KEPT_REMOVED_AT_ONCE 16 /* Files that a replica no longer keeps, by one job of the writer. */
 
 /* --- Names that others give to files and routing numbers ------------------- */

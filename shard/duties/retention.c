@@ -88,7 +88,7 @@ static void work_done(struct work *work)
             duty_judge(r->env, w->err, sg_err_text(w->err));
             try_again(r, sg_err_text(w->err));
         } else if (w->any) {
-            struct command c = {.kind = COMMAND_EXPIRE, .expire.count = EXPIRE_ROWS};
+            struct command c = {.kind = COMMAND_EXPIRE, .expire.count = EXPIRE_ROWS_USUAL};
             r->busy = true;
             duty_propose(r->env, &c, on_applied, r);
         } else {
