@@ -11,6 +11,7 @@ CPU of whatever thread they meet: a process that does nothing but count shows ho
 much that is. Status 1 when a turn took longer than --limit-ms and that, or a leader
 was lost."""
 
+import re
 import subprocess
 import sys
 import threading
@@ -58,8 +59,8 @@ def ask_all(cluster):
 
 
 def terms(cluster):
-    """{routing number: (term, name of its leader)}"""
-    return {s["routing_number"]: (s["term"], s["leader"]) for s in cluster.ask("shards", "list", to=cluster.nodes[:1])["shards"]}
+    """{routing number: term}"""
+    return {s["routing_number"]: s["term"] for s in cluster.ask("shards", "list", to=cluster.nodes[:1])["shards"]}
 
 
 class Beside:
@@ -215,8 +216,9 @@ def test_big():
         all_rows += figures(c, "snapshot")
         after = terms(c)
         table(["after", "node", "what", "count", "p99 µs", "max µs", "CPU p99 µs", "CPU max µs"], all_rows)
-        # The node that came back is given its share of them.
-        lost = sorted(aba for aba in before if after[aba] != before[aba] and after[aba][1] != away.name)
+        # Leaders are spread evenly: over two nodes first, and again when the third is back. Any other new term is a loss.
+        spread = set(re.findall(r"leader\.moved \S+ aba=(\d+) term=(\d+) \S+ why=spread", "".join(n.log_text() for n in c.nodes)))
+        lost = [(aba, term) for aba in before for term in range(before[aba], after[aba]) if (aba, str(term)) not in spread]
         check(not lost, f"leaders were lost: {lost}")
         taken_ms = counting.stop()
         print(f"\nThe machine took up to {taken_ms:.1f} ms of CPU from a process that only counted.")

@@ -108,16 +108,24 @@ def transfer():
         serve(c, [A])
         with Payer(c, A, to=c.nodes) as payer:
             until("payments flow", lambda: len(payer.took) > 100)
-            longest = []
-            for _ in range(ROUNDS):
+
+            def longest_beside(*words):
                 payer.take()
-                done = c.ask("leader", "transfer", A)
-                same(done["outcome"], "TRANSFERRED", "outcome")
+                done = c.ask(*words, A)
                 until("payments flow again", lambda: len(payer.took) > 4 * ASKERS)
-                longest.append(max(payer.take()))
+                return done, max(payer.take())
+
+            # In turns with a verb that moves nothing: the tool's own start holds payments up, where it shares their cores.
+            moved, calm = [], []
+            for _ in range(ROUNDS):
+                done, ms = longest_beside("leader", "transfer")
+                same(done["outcome"], "TRANSFERRED", "outcome")
+                moved.append(ms)
+                calm.append(longest_beside("shards", "show")[1])
         same(payer.failed, [], "payments that failed")
-    table(["leaders moved", "longest wait of a client, p50 ms", "p99 ms"],
-          [[ROUNDS, f"{statistics.median(longest):.1f}", f"{percentile(longest, 0.99):.1f}"]])
+    table([f"longest wait of any client, {ROUNDS} times", "p50 ms", "p99 ms"],
+          [[name, f"{statistics.median(ms):.1f}", f"{percentile(ms, 0.99):.1f}"]
+           for name, ms in (("the leader moves", moved), ("it stays", calm))])
 
 
 def move():
