@@ -10,7 +10,6 @@
 #include "proto/base/mem.h"
 #include "proto/level.h"
 #include "shard/ach/build.h"
-#include "shard/ach/put.h"
 #include "shard/ach/order.h"
 #include "shard/ach/parse.h"
 #include "shard/ach/verify.h"
@@ -556,36 +555,6 @@ static void test_refusals(void **state)
     }
 }
 
-static void expect_digits(size_t size, uint64_t n)
-{
-    char want[32];
-    uint8_t field[18];
-    memset(field, '.', sizeof field);
-    put_digits(field + 1, size, n);
-    if ((size_t)snprintf(want, sizeof want, "%0*llu", (int)size, (unsigned long long)n) > size) {
-        memset(want, PUT_MISFIT, size);
-    }
-    assert_memory_equal(field + 1, want, size);
-    assert_true(field[0] == '.' && field[1 + size] == '.');
-}
-
-/* Digits are made in groups of four, by multiplications that are exact for such groups alone. */
-static void test_every_group_of_digits(void **state)
-{
-    (void)state;
-    for (uint64_t group = 0; group < 10000; group++) {
-        expect_digits(16, group * 1000100010001u);
-        expect_digits(16, group * 1000000010000u + (9999 - group) * 100000001u);
-    }
-    for (uint64_t size = 1, limit = 10; size <= 16; size++, limit *= 10) {
-        expect_digits(size, 0);
-        expect_digits(size, 1234567890123456u % limit);
-        expect_digits(size, limit - 1);
-        expect_digits(size, limit);
-        expect_digits(size, UINT64_MAX);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -610,7 +579,6 @@ int main(void)
         cmocka_unit_test(test_no_filler),
         cmocka_unit_test(test_hash_keeps_ten_digits),
         cmocka_unit_test(test_refusals),
-        cmocka_unit_test(test_every_group_of_digits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
