@@ -87,7 +87,7 @@ set_tests_properties(cluster_kills PROPERTIES TIMEOUT 900 COST 1000)
 
 # ThreadSanitizer, over what uses threads: those unit tests and one cluster. Its
 # programs are built in a tree of their own (preset tsan, target races), and only these.
-set(race_tests test_sup_uv_loop test_sup_bank_agent test_sup_sftp_work test_sup_peers test_sup_server test_sup_client
+set(race_tests test_sup_uv_loop test_sup_bank_agent test_sup_sftp_work test_sup_peers test_sup_pipes test_sup_server test_sup_client
     test_sup_http test_sup_http_limits test_sup_gather test_sup_directory test_sup_zoneinfo test_storage_lmdb_faults)
 if(SHARDGATE_SANITIZE MATCHES "thread")
     add_custom_target(races DEPENDS shardgated shardgate ${race_tests})

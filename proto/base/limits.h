@@ -126,6 +126,9 @@
 #define ESTIMATE_MAX_MS (30 * 86400000ull) /* and never a longer one than this. */
 #define RECONNECT_MIN_MS 50                /* Between nodes. */
 #define RECONNECT_MAX_MS 500
+#define PIPE_READ_BYTES (64u << 10)        /* A connection on NNG reads with at least this much room, */
+#define PIPE_KEPT_BYTES (256u << 10)       /* and keeps no larger buffer when that is empty. */
+#define PEER_REPLIES_MAX_BYTES (64u << 10) /* Of a TLS session with a node that does not read them. */
 
 /* --- Store -------------------------------------------------------------- */
 #define KEY_SIZE_MAX_BYTES 500
@@ -356,6 +359,7 @@
 #define MISSED_WINDOW_DAYS_MAX 10    /* How far back a leader looks. */
 #define WINDOW_GRACE_MS 60000        /* Closed this much after its time, a window is not yet late. */
 #define CUTOFF_NEAR_MS 30000         /* Before a cut-off leadership is not moved by the way. */
+#define SETTINGS_LOOK_MS 1000        /* New settings that wait for the clock are tried again after this. */
 #define WINDOW_LOOK_MS 10000         /* A wall clock that jumped is noticed after this. */
 #define WINDOW_ALERT_TRIES 5         /* Failures in a row before it needs a person. */
 #define SETTINGS_EVENTS_BACK 4096    /* Events looked through for the newest settings, */
@@ -485,13 +489,14 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define VERIFY_WINDOW_MS (24ll * 3600 * 1000) /* verify_window: step 11. */
 #define VERIFY_LOOK_MS (3600ll * 1000)        /* Step 11 looks again after this. */
 #define UPLOADS_OPEN_MAX 64                   /* Files of one shard that its leader works on at once. */
-#define UPLOADS_AT_ONCE 16                    /* Of these, that something is under way for. */
-#define UPLOADS_BYTES_MAX (16u << 20)         /* Of their bytes in memory; one file may be larger. */
-#define NODE_UPLOADS_BYTES_MAX (256u << 20)   /* Of all shards of a node; from there on none is begun, */
-#define NODE_COPIES_BYTES_MAX (64u << 20)     /* and from there on no copy for the audit directory. */
-#define BANK_UPLOADS_BYTES_MAX (32u << 20)    /* Of them for one bank: from there on none is begun for it. */
-#define NODE_BANK_PARTS 256                   /* Banks are told apart by a hash. */
-#define FILE_ROOM_LOOK_MS 200                 /* So often is looked whether there is room again. */
+#define UPLOAD_STEPS_TURN_MAX 32 /* Steps of these that begin in one turn of the loop: each reads rows. */
+#define UPLOADS_AT_ONCE 16       /* Of these, that something is under way for. */
+#define UPLOADS_BYTES_MAX (16u << 20)       /* Of their bytes in memory; one file may be larger. */
+#define NODE_UPLOADS_BYTES_MAX (256u << 20) /* Of all shards of a node; from there on none is begun, */
+#define NODE_COPIES_BYTES_MAX (64u << 20)   /* and from there on no copy for the audit directory. */
+#define BANK_UPLOADS_BYTES_MAX (32u << 20)  /* Of them for one bank: from there on none is begun for it. */
+#define NODE_BANK_PARTS 256                 /* Banks are told apart by a hash. */
+#define FILE_ROOM_LOOK_MS 200               /* So often is looked whether there is room again. */
 #define BANK_SLOW_MS 60000        /* Without an answer: people are told (plus what a rate limit takes). */
 #define CONFIRM_SLOW_MS 10000     /* No majority with equal rows: people are told. */
 #define BANK_PROBE_FRESH_MS 10000 /* A probe that passed answers for others this long. */

@@ -97,7 +97,7 @@ THIRD_PARTY = [
     ("lmdb.h", ["storage/lmdb_*.c"], 2),
     ("raft.h", ["shard/engine/*.[ch]", "tests/unit/test_engine_*.c"], None),
     ("uv.h", ["supervisor/net/*.[ch]"], 2),
-    ("nng/*", ["supervisor/*.[ch]", "tests/bench/doors.c"], 5),  # Between nodes, and its errors.
+    ("nng/*", ["supervisor/*.[ch]", "tests/bench/doors.c"], 4),  # Between nodes, and its errors.
     ("gnutls/*", ["supervisor/net/tls*.c", "tests/unit/test_sup_tls_rude.c", "tests/bench/line.h"], 2),
     ("microhttpd.h", ["supervisor/daemon/http/port.c"], 1),
     ("libssh/*", ["supervisor/daemon/banks/ssh_*.c"], 2),

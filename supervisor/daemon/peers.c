@@ -6,8 +6,6 @@
 #include <string.h>
 
 #include <nng/nng.h>
-#include <nng/protocol/reqrep0/rep.h>
-#include <nng/protocol/reqrep0/req.h>
 
 #include "proto/base/check.h"
 #include "proto/base/logger.h"
@@ -15,12 +13,6 @@
 #include "supervisor/base/net_err.h"
 #include "supervisor/net/address.h"
 #include "supervisor/net/uv_loop.h"
-
-#define HEAD_SIZE 4 /* What raw REQ puts before a message. */
-#define IPC_MODE 0600
-#define SEALED_SIZE_MAX_BYTES \
-    (FRAME_SIZE_MAX_BYTES + FRAME_SIZE_MAX_BYTES / 256 + 4096) /* TLS adds 22 bytes to 16 KiB. */
-#define REPLIES_COUNT 64 /* Of TLS sessions that begin, on their way at once. */
 
 void peers_lock(struct peers *p)
 {
@@ -70,17 +62,6 @@ void peers_identity(struct peers *p, struct tls_identity *identity)
     peers_uv_identity(p);
 }
 
-bool peers_is_removed(struct peers *p, uint32_t pipe)
-{
-    bool is_removed = false;
-    peers_lock(p);
-    for (size_t i = 0; i < REMOVED_COUNT; i++) {
-        is_removed = is_removed || p->removed[i] == pipe;
-    }
-    peers_unlock(p);
-    return is_removed;
-}
-
 /* --- To the loop ----------------------------------------------------------- */
 
 /* Under the lock. */
@@ -124,6 +105,10 @@ static bool pipe_book(struct peers *p, struct peers_peer *m, uint32_t pipe)
     peers_lock(p);
     for (size_t i = 0; i < REMOVED_COUNT; i++) {
         stands = stands && p->removed[i] != pipe;
+    }
+    if (stands && m->in_pipe != pipe && p->in != NULL) {
+        pipes_trust(p->in, pipe, true);
+        pipes_trust(p->in, m->in_pipe, false);
     }
     if (stands) {
         m->in_pipe = pipe;
@@ -192,6 +177,9 @@ static void on_drain(struct task *task)
     peers_lock(p);
     bool resume = p->paused && p->inbound_bytes < INBOUND_QUEUE_MAX_BYTES;
     p->paused = p->paused && !resume;
+    if (resume && p->in != NULL) {
+        pipes_pause(p->in, false);
+    }
     bool go_on = e != NULL && !p->closing;
     peers_unlock(p);
     if (go_on) {
@@ -199,13 +187,10 @@ static void on_drain(struct task *task)
     }
     if (resume && p->port != NULL) {
         peers_uv_pause(p, false);
-    } else if (resume) {
-        nng_recv_aio(p->in, p->recv_aio);
     }
 }
 
-/* NNG drops a message with the connection that ends as it leaves. Of a handshake the other side then waits
- * for it, and so do we: so a connection on which none comes to an end is made anew. */
+/* The other side may never answer a handshake: a connection on which none comes to an end is made anew. */
 static void on_watch(struct task *task)
 {
     struct peers *p = CONTAINER_OF(task, struct peers, watch);
@@ -213,14 +198,14 @@ static void on_watch(struct task *task)
     for (size_t i = 0; i < p->members_count; i++) {
         struct peers_peer *m = &p->members[i];
         peers_lock(p);
-        nng_pipe pipe = {m->is_open ? 0 : m->out_pipe};
+        uint32_t pipe = m->is_open ? 0 : m->out_pipe;
         peers_unlock(p);
-        if (pipe.id != m->shaking) {
-            m->shaking = pipe.id;
+        if (pipe != m->shaking) {
+            m->shaking = pipe;
             m->shaking_since_ms = now_ms;
-        } else if (pipe.id != 0 && now_ms - m->shaking_since_ms >= p->patience_ms) {
+        } else if (pipe != 0 && now_ms - m->shaking_since_ms >= p->patience_ms) {
             m->shaking = 0;
-            (void)nng_pipe_close(pipe); /* It may have ended by itself. */
+            pipes_close(m->out, pipe);
         }
     }
     loop_after(p->loop, &p->watch, p->patience_ms / 2);
@@ -228,81 +213,14 @@ static void on_watch(struct task *task)
 
 /* --- Life ------------------------------------------------------------------ */
 
-static int socket_options(nng_socket s)
-{
-    int rv = nng_socket_set_size(s, NNG_OPT_RECVMAXSZ, HEAD_SIZE + ENVELOPE_SIZE + SEALED_SIZE_MAX_BYTES);
-    if (rv == 0) {
-        rv = nng_socket_set_ms(s, NNG_OPT_RECONNMINT, RECONNECT_MIN_MS);
-    }
-    if (rv == 0) {
-        rv = nng_socket_set_ms(s, NNG_OPT_RECONNMAXT, RECONNECT_MAX_MS);
-    }
-    return rv;
-}
-
-/* On an error peers_close() closes what was opened. */
 static enum sg_err listen_open(struct peers *p, const char *address, char *why, size_t why_size)
 {
-    nng_listener listener;
-    bool is_local = strncmp(address, "ipc://", 6) == 0;
-    if (is_local && net_address_is_foreign(address + 6)) { /* NNG would remove it. */
+    const struct pipes_rules rules = peers_in_rules(p);
+    if (strncmp(address, "ipc://", 6) == 0 &&
+        net_address_is_foreign(address + 6)) { /* NNG would remove it. */
         return net_err(NNG_EADDRINUSE, "peer address", address, why, why_size);
     }
-    int rv = nng_rep0_open_raw(&p->in);
-    if (rv == 0) {
-        rv = socket_options(p->in);
-    }
-    if (rv == 0) {
-        rv = nng_aio_alloc(&p->recv_aio, peers_on_received, p);
-    }
-    if (rv == 0) {
-        rv = nng_pipe_notify(p->in, NNG_PIPE_EV_REM_POST, peers_on_in_gone, p);
-        rv = rv != 0 ? rv : nng_pipe_notify(p->in, NNG_PIPE_EV_ADD_PRE, peers_on_in_new, p);
-    }
-    if (rv == 0) {
-        rv = nng_socket_set_int(p->in, NNG_OPT_SENDBUF, REPLIES_COUNT);
-    }
-    if (rv == 0) {
-        rv = nng_listener_create(&listener, p->in, address);
-    }
-    if (rv == 0 && is_local) { /* By no umask: nobody else's. */
-        rv = nng_listener_set_int(listener, NNG_OPT_IPC_PERMISSIONS, IPC_MODE);
-    }
-    if (rv == 0) {
-        rv = nng_listener_start(listener, 0);
-    }
-    if (rv != 0) {
-        return net_err(rv, "peer address", address, why, why_size);
-    }
-    nng_recv_aio(p->in, p->recv_aio);
-    return SG_OK;
-}
-
-static enum sg_err member_open(struct peers_peer *m, const char *address, char *why, size_t why_size)
-{
-    /* Not PUSH: that of 1.5.2 puts a connection whose last message has just left
-     * back on its list of ready ones although it is closed, and uses it after it
-     * was freed. A raw REQ socket has no such list and sends one way as well. */
-    int rv = nng_req0_open_raw(&m->socket);
-    if (rv == 0) {
-        rv = socket_options(m->socket);
-    }
-    if (rv == 0) {
-        rv = nng_aio_alloc(&m->aio, peers_on_sent, m);
-    }
-    if (rv == 0) {
-        rv = nng_aio_alloc(&m->back_aio, peers_on_back, m);
-    }
-    if (rv == 0) {
-        rv = nng_pipe_notify(m->socket, NNG_PIPE_EV_ADD_POST, peers_on_out, m);
-    }
-    if (rv == 0) {
-        rv = nng_pipe_notify(m->socket, NNG_PIPE_EV_REM_POST, peers_on_out, m);
-    }
-    if (rv == 0) {
-        rv = nng_dialer_create(&m->dialer, m->socket, address);
-    }
-    return rv == 0 ? SG_OK : net_err(rv, PEERS_MEMBER_ADDRESS, address, why, why_size);
+    return pipes_listen(&rules, address, &p->in, why, why_size);
 }
 
 /* The next free one, which nobody sees before peers.members_count counts it. */
@@ -313,6 +231,8 @@ static struct peers_peer *member_make(struct peers *p, uint64_t node, const char
     m->node = node;
     (void)snprintf(m->name, sizeof m->name, "%s", name);
     CHECK(pthread_mutex_init(&m->seal, NULL) == 0);
+    const struct pipes_rules rules = peers_out_rules(m);
+    m->out = pipes_dialer(&rules);
     return m;
 }
 
@@ -334,7 +254,6 @@ static enum sg_err members_open(struct peers *p, const struct peers_options *opt
             err = peers_uv_member(m, address, why, why_size);
         } else {
             err = net_address_check(PEERS_MEMBER_ADDRESS, from->address, why, why_size);
-            err = err == SG_OK ? member_open(m, from->address, why, why_size) : err;
         }
         if (err != SG_OK) {
             return err;
@@ -343,42 +262,28 @@ static enum sg_err members_open(struct peers *p, const struct peers_options *opt
     return SG_OK;
 }
 
-static int member_dial(struct peers_peer *m)
-{
-    if (m->peers->is_sealed) {
-        nng_recv_aio(m->socket, m->back_aio);
-    }
-    return nng_dialer_start(m->dialer, NNG_FLAG_NONBLOCK);
-}
-
 static enum sg_err members_dial(struct peers *p, char *why, size_t why_size)
 {
-    for (size_t i = 0; i < p->members_count; i++) {
-        int rv = p->members[i].is_uv ? 0 : member_dial(&p->members[i]); /* On libuv its task dials. */
-        if (rv != 0) {
-            return net_err(rv, "connect", "to a node", why, why_size);
-        }
+    enum sg_err err = SG_OK;
+    for (struct peers_peer *m = p->members; err == SG_OK && m < p->members + p->members_count; m++) {
+        /* On libuv its task dials. */
+        err = m->is_uv ? SG_OK : pipes_dial(m->out, PEERS_MEMBER_ADDRESS, m->said, why, why_size);
     }
-    return SG_OK;
+    return err;
 }
 
-/* What stands, or is about to, with the old address ends here, whatever NNG tells of it later. */
+/* What stands, or is about to, with the old address ends here. */
 static void member_leave(struct peers_peer *m)
 {
+    pipes_stop(m->out);
     peers_lock(m->peers);
     if (m->is_open) {
         peers_event(m->peers, (struct peer_event){.kind = EVENT_OUT_DOWN, .member = m});
     }
     m->is_open = false;
-    m->out_removed = m->out_pipe;
-    m->out_pipe = 0;
-    peers_outgoing_drop(m);
     peers_unlock(m->peers);
     if (m->is_uv) {
         peers_uv_leave(m);
-    } else if (nng_dialer_id(m->dialer) > 0) {
-        nng_aio_abort(m->aio, NNG_ECANCELED);
-        (void)nng_dialer_close(m->dialer);
     }
 }
 
@@ -390,14 +295,7 @@ static enum sg_err member_find(struct peers_peer *m, const char *said, char *why
     }
     m->is_uv = false;
     enum sg_err err = net_address_check(PEERS_MEMBER_ADDRESS, said, why, why_size);
-    if (err == SG_OK && m->back_aio == NULL) {
-        err = member_open(m, said, why, why_size);
-        int rv = err == SG_OK ? member_dial(m) : 0;
-        return rv == 0 ? err : net_err(rv, PEERS_MEMBER_ADDRESS, said, why, why_size);
-    }
-    int rv = err == SG_OK ? nng_dialer_create(&m->dialer, m->socket, said) : 0;
-    rv = err == SG_OK && rv == 0 ? nng_dialer_start(m->dialer, NNG_FLAG_NONBLOCK) : rv;
-    return rv == 0 ? err : net_err(rv, PEERS_MEMBER_ADDRESS, said, why, why_size);
+    return err == SG_OK ? pipes_dial(m->out, PEERS_MEMBER_ADDRESS, said, why, why_size) : err;
 }
 
 /* Two nodes are never at one address: who was there before was removed, and would be taken for a stranger there, again and
@@ -461,7 +359,6 @@ enum sg_err peers_open(const struct peers_options *options, struct peers **out, 
     p->watch.run = on_watch;
     p->identity = p->is_sealed ? tls_identity_ref(options->tls) : NULL;
     (void)snprintf(p->cluster, sizeof p->cluster, "%s", options->cluster != NULL ? options->cluster : "");
-    CHECK(pthread_mutex_init(&p->sessions_lock, NULL) == 0);
     CHECK(pthread_mutex_init(&p->lock, NULL) == 0);
     enum sg_err err = members_open(p, options, why, why_size);
     if (err == SG_OK) {
@@ -496,40 +393,20 @@ struct peers_stats peers_stats(struct peers *p)
     return stats;
 }
 
-static void socket_close(nng_socket s, nng_aio *aio)
-{
-    if (aio != NULL) {
-        nng_aio_stop(aio);
-    }
-    if (nng_socket_id(s) > 0) {
-        CHECK(nng_close(s) == 0);
-    }
-    if (aio != NULL) {
-        nng_aio_free(aio);
-    }
-}
-
 void peers_close(struct peers *p)
 {
     peers_lock(p);
     p->closing = true;
     peers_unlock(p);
+    pipes_free(p->in);
     for (size_t i = 0; i < p->members_count; i++) {
         struct peers_peer *m = &p->members[i];
-        if (m->back_aio != NULL) {
-            nng_aio_stop(m->back_aio);
-        }
-        socket_close(m->socket, m->aio);
-        nng_aio_free(m->back_aio);
-        peers_outgoing_drop(m);
+        pipes_free(m->out);
         tls_free(m->tls);
         (void)pthread_mutex_destroy(&m->seal);
     }
-    socket_close(p->in, p->recv_aio);
     peers_uv_close(p);
-    peers_sessions_release(p);
     tls_identity_unref(p->identity);
-    (void)pthread_mutex_destroy(&p->sessions_lock);
     loop_cancel(p->loop, &p->drain);
     loop_cancel(p->loop, &p->watch);
     while (p->head != NULL) {

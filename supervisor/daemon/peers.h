@@ -1,8 +1,8 @@
-/* The link on NNG: a raw REQ socket with a dialer for each other node, one raw
- * REP listener; messages go one way and are not answered. To nodes whose address begins with uv://
+/* The link on NNG: a dialer for each other node and one
+ * listener (pipes.h); messages go one way and are not answered. To nodes whose address begins with uv://
  * connections are made with libuv instead, which takes less time and CPU; a cluster may have both.
  *
- * Sockets are made once, when the link is opened or a node becomes known, and stay: a connection that
+ * A connection that
  * breaks is dialled again every RECONNECT_MIN_MS to RECONNECT_MAX_MS. The end
  * of a peer's process breaks both its connections, which is reported at once;
  * a peer that falls silent is not noticed here.
@@ -10,7 +10,7 @@
  * With TLS there is a session for each connection, within the messages (peers_in.c says how);
  * then the other side's certificate says whose a frame is.
  *
- * Each NNG message is the sender's node id (8 bytes, big-endian), which nobody
+ * Each message on NNG is the sender's node id (8 bytes, big-endian), which nobody
  * believes, and the frame. Whose a frame was says the receiver, who judges it; only
  * then is the connection that it came over that node's, and its end reported. */
 #ifndef SUPERVISOR_DAEMON_PEERS_H
@@ -47,7 +47,7 @@ struct peers_options {
 
 struct peers_stats {
     uint64_t frames_sent, frames_received;
-    uint64_t frames_dropped; /* Node unknown, not connected, or connection lost. */
+    uint64_t frames_dropped; /* Node unknown, or not connected. */
 };
 
 /* Listens, and starts to dial (does not wait). All strings are copied. The loop does not run yet.

@@ -6,13 +6,15 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#include <nng/nng.h>
-
 #include "supervisor/daemon/peers.h"
+#include "supervisor/daemon/pipes.h"
 #include "supervisor/net/stream.h"
 #include "supervisor/net/tls.h"
 
 #define ENVELOPE_SIZE 8 /* The sender's node id. */
+#define PEERS_MESSAGE_SIZE_MAX_BYTES                                     \
+    (ENVELOPE_SIZE + FRAME_SIZE_MAX_BYTES + FRAME_SIZE_MAX_BYTES / 256 + \
+     4096) /* TLS adds 22 bytes to 16 KiB. */
 #define REMOVED_COUNT 64
 #define PEERS_GUESTS (PEER_STRANGERS_MAX + NODES_MAX)
 #define PEERS_MEMBER_ADDRESS "address of a node"
@@ -31,38 +33,20 @@ struct peer_event {
     struct bytes frame;
 };
 
-struct outgoing {
-    struct outgoing *next;
-    nng_msg *msg;
-};
-
-/* TLS of a connection that another node made. */
-struct peers_session {
-    uint32_t pipe;   /* 0: free. */
-    uint64_t node;   /* Who it is, when that is proved. */
-    struct tls *tls; /* NULL: it has failed. */
-};
-
 struct peers_peer {
     struct peers *peers;
     uint64_t node;
     char name[NAME_SIZE_MAX + 1];
     char said[ADDRESS_SIZE_MAX + 1]; /* Where it is, as file or catalog say. The loop's. */
-    nng_socket socket;
-    nng_dialer dialer;
-    nng_aio *aio;
-    nng_aio *back_aio; /* What the other side of a TLS session says. */
+    struct pipes *out;               /* Its dialer on NNG. */
     /* TLS of the connection that stands, and the order of what goes into it. Taken before
      * the link's own lock. */
     pthread_mutex_t seal;
     struct tls *tls;
     bool is_agreed; /* The other side has said that it takes us. */
-    /* Under the lock. Pipe ids are NNG's; 0 is none. */
-    struct outgoing *head, *tail;
-    size_t pending_bytes;
-    bool sending;
+    /* Under the lock. A pipe id of 0 is none. */
     bool is_open; /* Frames may leave: the connection stands, and under TLS both sides agree. */
-    uint32_t out_pipe, out_removed;
+    uint32_t out_pipe;
     uint32_t in_pipe; /* The last one that a frame proved to come from this node over. */
     /* The loop's. */
     bool out_stands, is_up;
@@ -98,15 +82,12 @@ struct peers {
     struct loop *loop;
     struct link_sink sink;
     uint64_t self;
-    nng_socket in;
-    nng_aio *recv_aio;
+    struct pipes *in; /* NULL: it listens on libuv. */
     char cluster[NAME_SIZE_MAX + 1];
     struct tls_identity *identity;
-    bool is_sealed;   /* Under TLS. */
-    const char *name; /* Of this node, for the log. */
-    struct peers_session sessions[PEER_STRANGERS_MAX + NODES_MAX];
-    uint64_t told_ms; /* That a session was refused; under sessions_lock. */
-    pthread_mutex_t sessions_lock;
+    bool is_sealed;           /* Under TLS. */
+    const char *name;         /* Of this node, for the log. */
+    _Atomic uint64_t told_ms; /* That a session was refused. */
     struct peers_peer members[NODES_MAX];
     _Atomic size_t members_count; /* Only grows, on the loop. */
     struct task drain, watch;
@@ -116,8 +97,6 @@ struct peers {
     size_t inbound_bytes;
     uint32_t removed[REMOVED_COUNT]; /* Incoming pipes that broke last: a frame may be read later. */
     size_t removed_next;
-    nng_pipe strangers[PEER_STRANGERS_MAX]; /* That came in last; the oldest at strangers_next. */
-    size_t strangers_next;
     bool scheduled, paused, closing;
     struct peers_stats stats;
     /* Listening on libuv; the loop's. */
@@ -140,8 +119,6 @@ void peers_event(struct peers *p, struct peer_event event);
 void peers_deliver(struct peers *p, struct peer_event *e);
 /* For a session to begin; to be given back. */
 struct tls_identity *peers_take_identity(struct peers *p);
-/* Has this incoming connection ended? What it brought may be read later. */
-bool peers_is_removed(struct peers *p, uint32_t pipe);
 /* "node/n2" is one of the members; NULL: none. */
 struct peers_peer *peers_named(struct peers *p, const char *owner);
 
@@ -163,18 +140,9 @@ void peers_uv_send(struct peers_peer *m, struct bytes *frame);
 void peers_uv_identity(struct peers *p);
 void peers_uv_close(struct peers *p);
 
-/* NNG's callbacks; arg is the link. */
-void peers_on_received(void *arg);
-void peers_on_in_new(nng_pipe pipe, nng_pipe_ev ev, void *arg);
-void peers_on_in_gone(nng_pipe pipe, nng_pipe_ev ev, void *arg);
-void peers_sessions_release(struct peers *p);
-
-/* The same; arg is a member. */
-void peers_on_sent(void *arg);
-void peers_on_back(void *arg);
-void peers_on_out(nng_pipe pipe, nng_pipe_ev ev, void *arg);
-/* Under the lock. */
-void peers_outgoing_drop(struct peers_peer *m);
+/* On NNG: what becomes of the connections that others made, and of the one to a member. */
+struct pipes_rules peers_in_rules(struct peers *p);
+struct pipes_rules peers_out_rules(struct peers_peer *m);
 void peers_send(void *impl, uint64_t node, struct bytes *frame);
 size_t peers_pending_bytes(void *impl, uint64_t node);
 

@@ -1,13 +1,11 @@
 #include "supervisor/daemon/peers_impl.h"
 
 #include <stddef.h>
-#include <stdio.h>
-#include <string.h>
-
-#include <nng/supplemental/util/platform.h>
+#include <time.h>
 
 #include "proto/base/check.h"
 #include "proto/base/logger.h"
+#include "proto/base/mem.h"
 
 #define TELL_EVERY_MS 1000
 
@@ -16,69 +14,47 @@
  * The other side is TLS's client. What it says comes in messages as frames do, and what we
  * say goes back as replies. When both have shaken hands we say one byte: only then the other
  * side knows that its certificate was taken, and sends frames. Each message holds whole
- * records, so what one message opens to is one frame. NNG may drop a message: then the next
- * record can't be opened, and the connection is made anew. */
+ * records, so what one message opens to is one frame. */
 
-static struct peers_session *session_of(struct peers *p, uint32_t pipe)
+struct session {
+    uint64_t node;   /* Who it is, when that is proved. */
+    struct tls *tls; /* NULL: it has failed. */
+};
+
+static struct session *session_new(struct peers *p)
 {
-    struct peers_session *free = NULL;
-    for (size_t i = 0; i < sizeof p->sessions / sizeof p->sessions[0]; i++) {
-        if (p->sessions[i].pipe == pipe) {
-            return &p->sessions[i];
-        }
-        free = p->sessions[i].pipe == 0 ? &p->sessions[i] : free;
-    }
-    if (free == NULL || peers_is_removed(p, pipe)) {
-        return NULL;
-    }
+    struct session *s = mem_zalloc(1, sizeof *s);
     struct tls_identity *identity = peers_take_identity(p);
     const struct tls_rules rules = {.is_server = true, .cluster = p->cluster, .wants_node = true};
-    *free = (struct peers_session){.pipe = pipe, .tls = tls_new(identity, &rules)};
+    s->tls = tls_new(identity, &rules);
     tls_identity_unref(identity);
-    return free;
-}
-
-static void reply(struct peers *p, nng_msg *to, const struct bytes *raw)
-{
-    nng_msg *msg = NULL;
-    CHECK(nng_msg_alloc(&msg, 0) == 0);
-    CHECK(nng_msg_header_append(msg, nng_msg_header(to), nng_msg_header_len(to)) == 0);
-    CHECK(nng_msg_append(msg, raw->p, raw->n) == 0);
-    if (nng_sendmsg(p->in, msg, NNG_FLAG_NONBLOCK) != 0) {
-        nng_msg_free(msg);
-        (void)nng_pipe_close(nng_msg_get_pipe(to));
-    }
+    return s;
 }
 
 void peers_refused(struct peers *p, const char *certificate, const char *why)
 {
     const struct log_scope scope = {.node = p->name};
-    nng_time now_ms = nng_clock();
-    if (p->told_ms == 0 || now_ms - p->told_ms >= TELL_EVERY_MS) { /* Anybody can connect, and again. */
-        p->told_ms = now_ms;
+    struct timespec now;
+    CHECK(clock_gettime(CLOCK_MONOTONIC, &now) == 0);
+    uint64_t now_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    uint64_t told_ms = atomic_load(&p->told_ms);
+    /* Anybody can connect, and again. */
+    if ((told_ms == 0 || now_ms >= told_ms + TELL_EVERY_MS) &&
+        atomic_compare_exchange_strong(&p->told_ms, &told_ms, now_ms)) {
         logger_line(LOG_WARN, &scope, "peer.refused_tls", "certificate=%s why=%s", LOG_TEXT(certificate),
                     LOG_TEXT(why));
     }
 }
 
-static void session_fail(struct peers *p, struct peers_session *s, const char *why)
+/* Opens a message into e->frame, which stays empty when the message holds nothing for the node. false: the connection
+ * ends. */
+static bool unseal(struct peers *p, struct pipe *pipe, struct span sealed, struct peer_event *e)
 {
-    peers_refused(p, tls_peer(s->tls), why);
-    tls_free(s->tls);
-    s->tls = NULL; /* The other side hears the alert and closes; nothing more is read here. */
-}
-
-/* Under sessions_lock: what a message opens to; false: nothing for the node. */
-static bool unseal(struct peers *p, nng_msg *msg, struct span sealed, struct peer_event *e)
-{
-    struct peers_session *s = session_of(p, e->pipe);
     struct bytes raw = BYTES_NONE;
-    if (s == NULL) {
-        (void)nng_pipe_close(nng_msg_get_pipe(msg)); /* Too many at once: it comes again. */
-        return false;
-    }
+    pipe->owner = pipe->owner != NULL ? pipe->owner : session_new(p);
+    struct session *s = pipe->owner;
     if (s->tls == NULL) {
-        return false;
+        return true; /* Nothing is read after the alert. */
     }
     enum tls_state state = tls_take(s->tls, sealed, &e->frame, &raw);
     const char *why = state == TLS_FAILED  ? tls_why(s->tls)
@@ -92,93 +68,49 @@ static bool unseal(struct peers *p, nng_msg *msg, struct span sealed, struct pee
             tls_give(s->tls, span_str("+"), &raw);
         }
     }
-    if (raw.n > 0) {
-        reply(p, msg, &raw);
-    }
+    bool goes_on = raw.n == 0 || (pipes_unsent_bytes(p->in, pipe->id) < PEER_REPLIES_MAX_BYTES &&
+                                  pipes_send(p->in, pipe->id, SPAN_NONE, span_bytes(&raw)));
     bytes_release(&raw);
     e->from = s->node;
     if (why != NULL) {
-        session_fail(p, s, why);
+        peers_refused(p, tls_peer(s->tls), why);
+        tls_free(s->tls);
+        s->tls = NULL;
+        goes_on = goes_on && state == TLS_FAILED; /* The other side hears the alert, and closes. */
+    }
+    if (why != NULL || !goes_on || e->frame.n == 0) {
         bytes_release(&e->frame);
-        if (state != TLS_FAILED) { /* No alert has told the other side. */
-            (void)nng_pipe_close(nng_msg_get_pipe(msg));
-        }
     }
-    return e->frame.n > 0;
-}
-
-void peers_sessions_release(struct peers *p)
-{
-    for (size_t i = 0; i < sizeof p->sessions / sizeof p->sessions[0]; i++) {
-        tls_free(p->sessions[i].tls);
-    }
+    return goes_on;
 }
 
 /* --- Receiving ------------------------------------------------------------------------------ */
 
-static void take_message(struct peers *p, nng_msg *msg)
+static bool on_message(void *impl, struct pipe *pipe, struct span message)
 {
-    struct span body = span_of(nng_msg_body(msg), nng_msg_len(msg));
-    nng_pipe pipe = nng_msg_get_pipe(msg);
-    if (body.n < ENVELOPE_SIZE) {
-        (void)nng_pipe_close(pipe); /* Not one of us. */
-        return;
+    struct peers *p = impl;
+    if (message.n < ENVELOPE_SIZE) {
+        return false; /* Not one of us. */
     }
-    struct peer_event e = {.kind = EVENT_FRAME, .pipe = pipe.id};
-    struct span frame = span_of(body.p + ENVELOPE_SIZE, body.n - ENVELOPE_SIZE);
-    bool is_frame = true;
+    struct peer_event e = {.kind = EVENT_FRAME, .pipe = pipe->id};
+    struct span frame = span_of(message.p + ENVELOPE_SIZE, message.n - ENVELOPE_SIZE);
     if (p->is_sealed) {
-        (void)pthread_mutex_lock(&p->sessions_lock);
-        is_frame = unseal(p, msg, frame, &e);
-        (void)pthread_mutex_unlock(&p->sessions_lock);
+        bool goes_on = unseal(p, pipe, frame, &e);
+        if (e.frame.n == 0) {
+            return goes_on;
+        }
     } else {
         bytes_append_span(&e.frame, frame);
     }
-    if (is_frame) {
-        peers_lock(p);
-        p->stats.frames_received++;
-        peers_event(p, e);
-        peers_unlock(p);
-    }
-}
-
-void peers_on_received(void *arg)
-{
-    struct peers *p = arg;
-    if (nng_aio_result(p->recv_aio) != 0) {
-        return; /* Closing: a raw socket knows no other error. */
-    }
-    nng_msg *msg = nng_aio_get_msg(p->recv_aio);
-    nng_aio_set_msg(p->recv_aio, NULL);
-    take_message(p, msg);
-    nng_msg_free(msg);
     peers_lock(p);
-    p->paused = p->inbound_bytes >= INBOUND_QUEUE_MAX_BYTES;
-    bool go_on = !p->paused && !p->closing;
+    p->stats.frames_received++;
+    peers_event(p, e);
+    if (!p->paused && p->inbound_bytes >= INBOUND_QUEUE_MAX_BYTES) {
+        p->paused = true;
+        pipes_pause(p->in, true);
+    }
     peers_unlock(p);
-    if (go_on) {
-        nng_recv_aio(p->in, p->recv_aio);
-    }
-}
-
-/* Of those over which nobody has proved to be a node only so many stay, the newest: each
- * takes a descriptor and the room of a frame, and a node proves itself with its first. */
-void peers_on_in_new(nng_pipe pipe, nng_pipe_ev ev, void *arg)
-{
-    (void)ev;
-    struct peers *p = arg;
-    peers_lock(p);
-    nng_pipe oldest = p->strangers[p->strangers_next];
-    bool goes = oldest.id != 0;
-    for (size_t i = 0; i < p->members_count; i++) {
-        goes = goes && p->members[i].in_pipe != oldest.id;
-    }
-    p->strangers[p->strangers_next] = pipe;
-    p->strangers_next = (p->strangers_next + 1) % PEER_STRANGERS_MAX;
-    peers_unlock(p);
-    if (goes) {
-        (void)nng_pipe_close(oldest);
-    }
+    return true;
 }
 
 void peers_in_removed(struct peers *p, uint32_t pipe)
@@ -194,19 +126,23 @@ void peers_in_removed(struct peers *p, uint32_t pipe)
     }
 }
 
-void peers_on_in_gone(nng_pipe pipe, nng_pipe_ev ev, void *arg)
+static void on_down(void *impl, struct pipe *pipe)
 {
-    (void)ev;
-    struct peers *p = arg;
-    peers_lock(p); /* First: what is read of it from now on must begin no session, which nobody would end. */
-    peers_in_removed(p, pipe.id);
+    struct peers *p = impl;
+    struct session *s = pipe->owner;
+    peers_lock(p);
+    peers_in_removed(p, pipe->id);
     peers_unlock(p);
-    (void)pthread_mutex_lock(&p->sessions_lock);
-    for (size_t i = 0; i < sizeof p->sessions / sizeof p->sessions[0]; i++) {
-        if (p->sessions[i].pipe == pipe.id) {
-            tls_free(p->sessions[i].tls);
-            p->sessions[i] = (struct peers_session){.pipe = 0};
-        }
+    if (s != NULL) {
+        tls_free(s->tls);
+        mem_free(s);
     }
-    (void)pthread_mutex_unlock(&p->sessions_lock);
+}
+
+struct pipes_rules peers_in_rules(struct peers *p)
+{
+    return (struct pipes_rules){.message_size_max_bytes = PEERS_MESSAGE_SIZE_MAX_BYTES,
+                                .message = on_message,
+                                .down = on_down,
+                                .impl = p};
 }

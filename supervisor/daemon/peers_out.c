@@ -1,122 +1,27 @@
 #include "supervisor/daemon/peers_impl.h"
 
 #include <stddef.h>
-#include <string.h>
 
 #include "proto/base/check.h"
 #include "proto/base/logger.h"
-#include "proto/base/mem.h"
-
-#define HEAD_LAST 0x80000000u /* What raw REQ puts before a message. */
 
 /* --- Sending --------------------------------------------------------------- */
-
-/* Under the lock: the next message, if one can leave now. */
-static nng_msg *outgoing_pop(struct peers_peer *m)
-{
-    struct outgoing *o = m->head;
-    if (o == NULL || m->sending) {
-        return NULL;
-    }
-    nng_msg *msg = o->msg;
-    m->head = o->next;
-    if (m->head == NULL) {
-        m->tail = NULL;
-    }
-    m->sending = true;
-    mem_free(o);
-    return msg;
-}
-
-static void outgoing_push(struct peers_peer *m, nng_msg *msg)
-{
-    struct outgoing *o = mem_alloc(sizeof(*o));
-    *o = (struct outgoing){NULL, msg};
-    if (m->tail != NULL) {
-        m->tail->next = o;
-    } else {
-        m->head = o;
-    }
-    m->tail = o;
-    m->pending_bytes += nng_msg_len(msg);
-}
-
-/* Under the lock. */
-void peers_outgoing_drop(struct peers_peer *m)
-{
-    while (m->head != NULL) {
-        struct outgoing *o = m->head;
-        m->head = o->next;
-        m->pending_bytes -= nng_msg_len(o->msg);
-        m->peers->stats.frames_dropped++;
-        nng_msg_free(o->msg);
-        mem_free(o);
-    }
-    m->tail = NULL;
-}
-
-/* Not under the lock: NNG may call back. */
-static void send_message(struct peers_peer *m, nng_msg *msg)
-{
-    if (msg != NULL) {
-        nng_aio_set_input(m->aio, 0, (void *)(uintptr_t)nng_msg_len(msg));
-        nng_aio_set_msg(m->aio, msg);
-        nng_send_aio(m->socket, m->aio);
-    }
-}
-
-void peers_on_sent(void *arg)
-{
-    struct peers_peer *m = arg;
-    bool failed = nng_aio_result(m->aio) != 0;
-    size_t size = (size_t)(uintptr_t)nng_aio_get_input(m->aio, 0);
-    if (failed) {
-        nng_msg_free(nng_aio_get_msg(m->aio));
-        nng_aio_set_msg(m->aio, NULL);
-    }
-    peers_lock(m->peers);
-    m->sending = false;
-    m->pending_bytes -= size;
-    if (failed) {
-        m->peers->stats.frames_dropped++;
-    } else {
-        m->peers->stats.frames_sent++;
-    }
-    nng_msg *next = m->peers->closing ? NULL : outgoing_pop(m);
-    peers_unlock(m->peers);
-    send_message(m, next);
-}
-
-static nng_msg *message_of(uint64_t self, struct bytes *body)
-{
-    nng_msg *msg = NULL;
-    CHECK(nng_msg_alloc(&msg, ENVELOPE_SIZE + body->n) == 0);
-    CHECK(nng_msg_header_append_u32(msg, HEAD_LAST) == 0);
-    uint8_t *p = nng_msg_body(msg);
-    be64_put(p, self);
-    if (body->n > 0) {
-        memcpy(p + ENVELOPE_SIZE, body->p, body->n);
-    }
-    bytes_release(body);
-    return msg;
-}
 
 /* body is taken over. is_frame: only when frames may leave. */
 static void message_send(struct peers_peer *m, struct bytes *body, bool is_frame)
 {
     struct peers *p = m->peers;
-    nng_msg *msg = message_of(p->self, body);
+    uint8_t envelope[ENVELOPE_SIZE];
+    be64_put(envelope, p->self);
     peers_lock(p);
-    if (m->out_pipe == 0 || p->closing || (is_frame && !m->is_open)) {
-        p->stats.frames_dropped += is_frame;
-        peers_unlock(p);
-        nng_msg_free(msg);
-        return;
-    }
-    outgoing_push(m, msg);
-    msg = outgoing_pop(m);
+    uint32_t pipe = p->closing || (is_frame && !m->is_open) ? 0 : m->out_pipe;
+    p->stats.frames_sent += is_frame && pipe != 0;
+    p->stats.frames_dropped += is_frame && pipe == 0;
     peers_unlock(p);
-    send_message(m, msg);
+    if (pipe != 0) { /* A message is lost with a connection that ends, and on_down() tells of that. */
+        (void)pipes_send(m->out, pipe, span_of(envelope, sizeof envelope), span_bytes(body));
+    }
+    bytes_release(body);
 }
 
 /* false: no session stands. */
@@ -162,9 +67,10 @@ size_t peers_pending_bytes(void *impl, uint64_t node)
         return LINK_IS_DOWN;
     }
     peers_lock(p);
-    size_t pending_bytes = m->is_open ? m->pending_bytes + m->waiting.n + m->unsent.used_bytes : LINK_IS_DOWN;
+    size_t pending_bytes = m->is_open ? m->waiting.n + m->unsent.used_bytes : LINK_IS_DOWN;
+    uint32_t pipe = m->is_open ? m->out_pipe : 0;
     peers_unlock(p);
-    return pending_bytes;
+    return pending_bytes + (pipe != 0 ? pipes_unsent_bytes(m->out, pipe) : 0);
 }
 
 /* --- TLS of connections that we made ----------------------------------------------------------
@@ -211,9 +117,7 @@ static bool session_take(struct peers_peer *m, struct span said)
     if (state == TLS_UP && peers_named(m->peers, tls_peer(m->tls)) != m) {
         why = PEERS_OTHER_NODE;
     }
-    if (raw.n > 0 &&
-        why == NULL) { /* No alert: the end of the connection says it, and NNG 1.5.2 loses the memory
-                                     * of what waits in one that closes. */
+    if (raw.n > 0 && why == NULL) { /* No alert: the end of the connection says it. */
         message_send(m, &raw, false);
     }
     if (why != NULL) {
@@ -221,79 +125,66 @@ static bool session_take(struct peers_peer *m, struct span said)
     } else if (clear.n > 0 && !m->is_agreed) {
         m->is_agreed = true;
         peers_lock(m->peers);
-        if (m->out_pipe != 0) {
-            m->is_open = true;
-            peers_event(m->peers, (struct peer_event){.kind = EVENT_OUT_UP, .member = m});
-        }
+        m->is_open = true;
+        peers_event(m->peers, (struct peer_event){.kind = EVENT_OUT_UP, .member = m});
         peers_unlock(m->peers);
     }
     bytes_release(&clear);
     bytes_release(&raw);
     bool goes_on = why == NULL && state != TLS_ENDED;
-    m->is_agreed = m->is_agreed && goes_on; /* NNG tells the connection's end later than this. */
+    m->is_agreed = m->is_agreed && goes_on; /* The connection's end is told later than this. */
     return goes_on;
-}
-
-void peers_on_back(void *arg)
-{
-    struct peers_peer *m = arg;
-    if (nng_aio_result(m->back_aio) != 0) {
-        return; /* Closing. */
-    }
-    nng_msg *msg = nng_aio_get_msg(m->back_aio);
-    nng_pipe pipe = nng_msg_get_pipe(msg);
-    nng_aio_set_msg(m->back_aio, NULL);
-    peers_lock(m->peers);
-    bool is_current = m->out_pipe == pipe.id;
-    peers_unlock(m->peers);
-    (void)pthread_mutex_lock(&m->seal);
-    bool goes_on =
-        !is_current || m->tls == NULL || session_take(m, span_of(nng_msg_body(msg), nng_msg_len(msg)));
-    (void)pthread_mutex_unlock(&m->seal);
-    nng_msg_free(msg);
-    if (!goes_on) {
-        (void)nng_pipe_close(pipe); /* NNG connects again. */
-    }
-    nng_recv_aio(m->socket, m->back_aio);
 }
 
 /* --- Connections ---------------------------------------------------------------------------------- */
 
-void peers_on_out(nng_pipe pipe, nng_pipe_ev ev, void *arg)
+static void on_up(void *impl, struct pipe *pipe)
 {
-    struct peers_peer *m = arg;
+    struct peers_peer *m = impl;
     struct peers *p = m->peers;
-    bool stands = false;
-    bool lost = false;
     peers_lock(p);
-    /* NNG may tell of a short-lived connection's end before its start. */
-    if (ev == NNG_PIPE_EV_ADD_POST && pipe.id != m->out_removed && !m->is_uv) {
-        m->out_pipe = pipe.id;
-        stands = true;
-    } else if (ev == NNG_PIPE_EV_REM_POST) {
-        m->out_removed = pipe.id;
-        lost = m->out_pipe == pipe.id;
-    }
-    if (stands && !p->is_sealed) {
+    m->out_pipe = pipe->id;
+    if (!p->is_sealed) {
         m->is_open = true;
         peers_event(p, (struct peer_event){.kind = EVENT_OUT_UP, .member = m});
     }
-    if (lost) {
-        m->out_pipe = 0;
-        peers_outgoing_drop(m);
+    peers_unlock(p);
+    if (p->is_sealed) {
+        session_begin(m);
     }
-    if (lost && m->is_open) {
+}
+
+/* Only TLS answers. In clear, an answer is the alert of a node that wants TLS: that node's log says so. */
+static bool on_message(void *impl, struct pipe *pipe, struct span message)
+{
+    (void)pipe;
+    struct peers_peer *m = impl;
+    (void)pthread_mutex_lock(&m->seal);
+    bool goes_on = m->tls == NULL || session_take(m, message);
+    (void)pthread_mutex_unlock(&m->seal);
+    return goes_on;
+}
+
+static void on_down(void *impl, struct pipe *pipe)
+{
+    (void)pipe;
+    struct peers_peer *m = impl;
+    struct peers *p = m->peers;
+    peers_lock(p);
+    m->out_pipe = 0;
+    if (m->is_open) {
         m->is_open = false;
         peers_event(p, (struct peer_event){.kind = EVENT_OUT_DOWN, .member = m});
     }
     peers_unlock(p);
-    if (lost) {
-        nng_aio_abort(m->aio, NNG_ECANCELED); /* A frame that waits would come late. */
-    }
-    if (lost && p->is_sealed) {
-        session_end(m);
-    }
-    if (stands && p->is_sealed) {
-        session_begin(m);
-    }
+    session_end(m);
+}
+
+struct pipes_rules peers_out_rules(struct peers_peer *m)
+{
+    return (struct pipes_rules){.message_size_max_bytes = PEER_REPLIES_MAX_BYTES,
+                                .up = on_up,
+                                .message = on_message,
+                                .down = on_down,
+                                .impl = m};
 }

@@ -74,6 +74,19 @@ def attack_connections_that_break(s):
     same(elections(s.c), before, "elections")
 
 
+def attack_connections_closed_in_a_message(s):
+    """A message that makes the node close the connection, and more behind it. NNG's sockets did not survive that."""
+    burst = HELLO + struct.pack(">QI", 4, 0x80000000) + struct.pack(">QIQ", 12, 0x80000000, 1) * 40
+    for _ in range(200):
+        sides = [dial(s.victim.peer) for _ in range(4)]
+        for side in sides:
+            side.sendall(burst)
+        for side in sides:
+            check(ended(side), "the connection stays")
+            side.close()
+    s.payments.go_on()
+
+
 def attack_certificate_of_a_person(s):
     """Who may ask may not speak for a node."""
     tls = certificate(s.c, "users/mallory")
@@ -137,7 +150,8 @@ def besiege_nodes(tls, attacks):
             s.endure(attack)
 
 
-NODES = [attack_forged_frames, attack_connections_that_break, attack_replayed_frames]
+NODES = [attack_forged_frames, attack_connections_that_break, attack_connections_closed_in_a_message,
+         attack_replayed_frames]
 
 
 def test_node_port_in_clear():

@@ -341,8 +341,8 @@ static void test_garbage_closes_only_its_own_connection(void **state)
     (void)state;
     static const char *const garbage[] = {
         "GET / HTTP/1.1\r\n\r\n",
-        "\0SP\0\0\x50\0\0\x7f\xff\xff\xff\xff\xff\xff\xff",
-        "\0SP\0\0\x50\0\0\0\0\0\0\0\0\0\003abc",
+        "\0SP\0\0\x30\0\0\x7f\xff\xff\xff\xff\xff\xff\xff",
+        "\0SP\0\0\x30\0\0\0\0\0\0\0\0\0\003abc",
     };
     static const size_t sizes[] = {18, 16, 19};
     struct box a;

@@ -27,7 +27,7 @@
 #define FRAMES_A_TURN 16 /* So that one is on its way whenever the session ends. */
 
 /* Node n2, which says nothing at first. Then it agrees and answers frames with what is no record, some times.
- * Then it is good: the socket of NNG 1.5.2 may hang when it is closed while one of its connections ends. */
+ * Then it is good. */
 struct rude {
     struct tls_identity *identity;
     struct tls *tls;
@@ -35,13 +35,6 @@ struct rude {
     unsigned begun, broken, times; /* Sessions. */
     _Atomic bool is_good;
 };
-
-/* NNG 1.5.2 loses the memory of a message that waits in a connection while it closes. */
-const char *__lsan_default_suppressions(void);
-const char *__lsan_default_suppressions(void)
-{
-    return "leak:libnng.so";
-}
 
 static void *on_accepted(void *impl, struct stream *s)
 {
@@ -186,15 +179,11 @@ static void test_a_handshake_that_nobody_answers(void **state)
     talk_until_good(0);
 }
 
-/* Once in some hundred times NNG 1.5.2 waits for itself when a connection is closed as a message leaves,
- * and never connects again (docs/bugs.md). So this is for who looks after that: LONG=1. */
+/* A socket of NNG 1.5.2 waited for itself once in some hundred times, and never connected again (docs/bugs.md). */
 static void test_frames_while_a_session_breaks(void **state)
 {
     (void)state;
-    if (getenv("LONG") == NULL) {
-        skip();
-    }
-    talk_until_good(10);
+    talk_until_good(getenv("LONG") != NULL ? 2000 : 20);
 }
 
 static _Atomic unsigned refusals;
