@@ -1,5 +1,12 @@
 #include "shard/duties.h"
 
+static void on_owed(struct task *t)
+{
+    struct duties *d = CONTAINER_OF(t, struct duties, owed);
+    overdue_look(&d->overdue);
+    acks_look(&d->acks);
+}
+
 static void on_run(struct task *t)
 {
     struct duties *d = CONTAINER_OF(t, struct duties, run);
@@ -25,9 +32,9 @@ static void on_run(struct task *t)
     } else if (woken & DUTY_CONFIRMED) {
         uploads_confirmed(&d->uploads);
     }
-    if (woken & DUTY_OVERDUE) {
-        overdue_look(&d->overdue);
-        acks_look(&d->acks);
+    if ((woken & DUTY_OVERDUE) && !d->owed.armed) {
+        loop_after(d->env.loop, &d->owed,
+                   0); /* It lists the open files, as the uploads have just done (L-3). */
     }
     if (woken & DUTY_SUBMIT) {
         submitter_pump(&d->submitter);
@@ -75,6 +82,7 @@ void duties_init(struct duties *d, const struct duty_env *env)
     d->env.settings = NULL;
     d->run.run = on_run;
     d->again.run = on_again;
+    d->owed.run = on_owed;
     submitter_init(&d->submitter, &d->env, &d->windows);
     windows_init(&d->windows, &d->env);
     configure_init(&d->configure, &d->env, &d->windows);
@@ -217,6 +225,7 @@ void duties_stop(struct duties *d)
 {
     duties_role(d, false, false, 0);
     loop_cancel(d->env.loop, &d->run);
+    loop_cancel(d->env.loop, &d->owed);
     d->woken = 0;
 }
 
@@ -230,5 +239,6 @@ void duties_release(struct duties *d)
     CHECK(duties_are_idle(d));
     CHECK(d->env.settings == NULL);
     loop_cancel(d->env.loop, &d->run);
+    loop_cancel(d->env.loop, &d->owed);
     loop_cancel(d->env.loop, &d->submitter.end); /* Its answers were given before it came. */
 }

@@ -30,6 +30,7 @@ struct duties {
     struct duty_env env;
     struct task run;
     unsigned woken;
+    struct task owed;    /* Armed: DUTY_OVERDUE has a turn of its own. */
     struct task again;   /* Armed: the rows could not be read as this replica became ready; */
     uint64_t ready_term; /* in this term. 0: it is not so. */
     unsigned tries;

@@ -7,10 +7,16 @@ static void on_timer(struct task *t)
     configure_look(CONTAINER_OF(t, struct configure, timer));
 }
 
+static void on_watch(struct task *t)
+{
+    configure_look(CONTAINER_OF(t, struct configure, watch));
+}
+
 void configure_init(struct configure *c, struct duty_env *env, struct windows *windows)
 {
     *c = (struct configure){.env = env, .windows = windows};
     c->timer.run = on_timer;
+    c->watch.run = on_watch;
 }
 
 void configure_start(struct configure *c)
@@ -24,6 +30,7 @@ void configure_start(struct configure *c)
 void configure_stop(struct configure *c)
 {
     loop_cancel(c->env->loop, &c->timer);
+    loop_cancel(c->env->loop, &c->watch);
     c->busy = false;
 }
 
@@ -130,14 +137,19 @@ void configure_look(struct configure *c)
     if (c->timer.armed) {
         return; /* What failed is tried again then, whoever wakes us: windows that go on do it each time. */
     }
-    if (!e->is_ready || c->busy || (c->is_stale && !follow(c)) || look_at_level(c) ||
-        !windows_none_overdue(c->windows)) {
+    if (!e->is_ready || c->busy || (c->is_stale && !follow(c)) || look_at_level(c)) {
         return;
     }
     uint64_t version = 0;
     struct span encoded = e->catalog_settings(e->names_impl, e->routing_number, &version);
     uint64_t applied = e->settings != NULL ? e->settings->s.version : 0;
     if (encoded.n == 0 || version <= applied || version == c->refused_version) {
+        return;
+    }
+    /* The windows wake this duty when they have caught up. The node only samples its clock's verdict, so a doubt that
+     * begins and ends between two samples wakes nobody. */
+    if (!windows_none_overdue(c->windows)) {
+        loop_after(e->loop, &c->watch, SETTINGS_LOOK_MS);
         return;
     }
     c->busy = true;

@@ -13,6 +13,7 @@ struct configure {
     struct duty_env *env;
     struct windows *windows;
     struct task timer; /* After a failure. */
+    struct task watch; /* While new settings wait for the windows or the clock. */
     bool busy;
     bool is_stale; /* The settings of the log are newer than what could be read. */
     uint64_t proposed_version;

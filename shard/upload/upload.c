@@ -198,7 +198,12 @@ static void proceed(struct uploads *us)
             tell_slow(u);
         }
     }
-    while (us->env->is_ready && us->under_way_count < UPLOADS_AT_ONCE && (u = pick(us)) != NULL) {
+    for (size_t n = 0; us->env->is_ready && us->under_way_count < UPLOADS_AT_ONCE && (u = pick(us)) != NULL;
+         n++) {
+        if (n == UPLOAD_STEPS_TURN_MAX) {
+            loop_after(us->env->loop, &us->timer, 0);
+            return;
+        }
         if (u->step == UPLOAD_ENDED) {
             drop(us, u);
             if (us->has_more) {

@@ -50,6 +50,7 @@ struct delivery {
     unsigned under_way;       /* Pushes that the server has not carried out yet. */
     uint64_t whole_us;        /* Since when all of it was there; of the last push. */
     uint64_t moved_us;        /* Since when its staged copy was gone; likewise. 0: not. */
+    uint64_t pushed_term;     /* Whose leader sent it. */
     uint64_t told_term;       /* Whose leader was told that all of it was written; 0: nobody. */
     struct delivery *next;
 };

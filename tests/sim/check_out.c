@@ -176,7 +176,7 @@ void check_bank_request(struct sim_lane *l, unsigned bank, const struct bank_req
                  h->name, r->name, (uint64_t)g->raft.current_term);
     }
     rot_act(h, shard + 1, g, r);
-    pushes_look(h->sim, bank, r);
+    pushes_look(h->sim, bank, g->raft.current_term, r);
 }
 
 void check_accepted(struct sim *s, unsigned shard, uint64_t index)

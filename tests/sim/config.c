@@ -203,6 +203,12 @@ static void apply_last(void *arg)
     config_apply(arg, APPLY_TRIES);
 }
 
+/* A file of before the level was raised (impl NULL) has no offsets, and a later file has made a shard balanced meanwhile. */
+static bool is_overtaken(const struct client_call *c, const char *refusal)
+{
+    return c->impl == NULL && levels_are_raised(c->sim) && strstr(refusal, "has no offset") != NULL;
+}
+
 static void applied(struct client_call *c, const struct reply *r)
 {
     char text[512];
@@ -211,9 +217,9 @@ static void applied(struct client_call *c, const struct reply *r)
         (void)sim_at(c->sim, NULL, 1000000, apply_last,
                      c->sim); /* A leader with rotten rows refused the last one. */
     }
-    if (r != NULL && r->err != SG_OK && !rot_spoils(c->sim, 0)) {
-        sim_fail(c->sim, "I-13", "a good configuration is refused: %s",
-                 span_cstr(r->text, text, sizeof text));
+    if (r != NULL && r->err != SG_OK && !rot_spoils(c->sim, 0) &&
+        !is_overtaken(c, span_cstr(r->text, text, sizeof text))) {
+        sim_fail(c->sim, "I-13", "a good configuration is refused: %s", text);
     }
 }
 
@@ -227,7 +233,7 @@ void config_apply(struct sim *s, unsigned tries)
     args[0] = (struct request_arg){span_str("yaml"), span_bytes(&text)};
     args[1] = (struct request_arg){span_str("source"), span_str("cluster.yaml")};
     s->people.apply_open++;
-    (void)client_send(s, &r, tries, false, applied, NULL);
+    (void)client_send(s, &r, tries, false, applied, levels_are_raised(s) ? s : NULL);
     bytes_release(&text);
 }
 

@@ -210,6 +210,7 @@ static void store_run(void *arg)
     /* Jobs read pages, so that a slow disk holds them, too. */
     uint64_t us = flushes || sim_chance(s, 50000) ? flush_us(l->host) : sim_skewed(s, 10, 1000);
     (void)sim_at_lane(l, us + l->stall_us, flushes ? store_done : work_done, w);
+    l->stalled_until_us = l->stall_us > 0 ? s->now_us + us + l->stall_us : l->stalled_until_us;
     l->stall_us = 0;
 }
 
@@ -341,6 +342,7 @@ void host_renew_lane(struct sim_lane *l)
     l->disk_will_fail = false;
     l->disk_failed = false;
     l->stall_us = 0;
+    l->stalled_until_us = 0;
     l->posted_us = 0;
     l->loop_ops = 0;
     l->turns = (struct meter){.longest_us = 0};

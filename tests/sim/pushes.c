@@ -14,7 +14,7 @@ static const char *pushed_name(const struct bank_request *r)
     return r->op == BANK_WRITE ? r->name : is_rename ? r->to_name : NULL;
 }
 
-void pushes_look(struct sim *s, unsigned bank, const struct bank_request *r)
+void pushes_look(struct sim *s, unsigned bank, uint64_t term, const struct bank_request *r)
 {
     const char *name = pushed_name(r);
     if (name == NULL) {
@@ -26,6 +26,7 @@ void pushes_look(struct sim *s, unsigned bank, const struct bank_request *r)
     }
     d->whole_us = 0;
     d->moved_us = 0;
+    d->pushed_term = term;
     d->told_term = 0;
 }
 
@@ -33,7 +34,8 @@ void pushes_told(struct sim_host *h, unsigned shard, const char *name)
 {
     const struct group *g = check_group(h, shard + 1);
     struct delivery *d = bank_delivery(h->sim, name);
-    d->told_term = g != NULL && g->told.is_ready ? g->told.term : 0;
+    /* A node that has lost its office and won it again drops the answers to its earlier term. */
+    d->told_term = g != NULL && g->told.is_ready && g->told.term == d->pushed_term ? g->told.term : 0;
 }
 
 /* Whoever held it has looked at least that long after PUSHING. */

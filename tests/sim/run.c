@@ -96,6 +96,21 @@ static bool level_and_out(struct sim *s, char *why, size_t why_size)
     return rows_all_out(s, why, why_size) && check_level(s, why, why_size);
 }
 
+static bool is_snapshot_sent(struct sim *s)
+{
+    bool is_sent = false;
+    for (unsigned i = 0; i < s->plan.nodes; i++) {
+        for (unsigned number = 1; number <= s->plan.shards; number++) {
+            const struct group *g = check_group(&s->hosts[i], number);
+            for (size_t k = 0; g != NULL && k < g->peers_count; k++) {
+                is_sent = is_sent || g->peers[k].sender != NULL;
+            }
+        }
+    }
+    return is_sent;
+}
+
+/* Some plans send megabytes in chunks of 500 bytes: the time of a snapshot does not count, up to twice the limit. */
 static void wait_until(struct sim *s, const char *invariant,
                        bool (*holds)(struct sim *s, char *why, size_t why_size), uint64_t limit_us)
 {
@@ -108,6 +123,7 @@ static void wait_until(struct sim *s, const char *invariant,
             sim_fail(s, invariant, "after all faults healed: %s", why);
         }
         sim_run_until(s, s->now_us + CALM_LOOK_US);
+        until_us += is_snapshot_sent(s) && until_us < from_us + 3 * limit_us ? CALM_LOOK_US : 0;
     }
     if ((s->now_us - from_us) / 1000 > s->stats.calm_ms) {
         s->stats.calm_ms = (s->now_us - from_us) / 1000;

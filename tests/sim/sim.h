@@ -104,11 +104,12 @@ struct sim_lane {
     struct poster poster;
     uint64_t rng;
     bool store_is_at_work, reader_is_at_work;
-    uint64_t loop_ops;  /* Asked of the disk by the loop: the measure of its work here, */
-    uint64_t turn_ops;  /* and as this turn began. */
-    struct meter turns; /* Of the loop, in those. */
-    uint64_t stall_us;  /* Of the store's job that runs now. */
-    uint64_t posted_us; /* What was posted last is seen then. */
+    uint64_t loop_ops;         /* Asked of the disk by the loop: the measure of its work here, */
+    uint64_t turn_ops;         /* and as this turn began. */
+    struct meter turns;        /* Of the loop, in those. */
+    uint64_t stall_us;         /* Of the store's job that runs now, */
+    uint64_t stalled_until_us; /* and when the last such job ends. */
+    uint64_t posted_us;        /* What was posted last is seen then. */
     bool disk_will_fail, disk_failed;
     bool stalled;            /* Its loop stands still. */
     struct sim_event **held; /* Events that came up meanwhile. */
@@ -455,7 +456,7 @@ void check_totals(struct sim *s, const struct delivery *d);
 /* --- pushes.c -------------------------------------------------------------------------------------- */
 
 /* Before a request leaves for a bank: I-25. */
-void pushes_look(struct sim *s, unsigned bank, const struct bank_request *r);
+void pushes_look(struct sim *s, unsigned bank, uint64_t term, const struct bank_request *r);
 /* This host has heard that all of a file was written. */
 void pushes_told(struct sim_host *h, unsigned shard, const char *name);
 /* A command of a shard has just been committed, in this term, by what h knows: I-12. */

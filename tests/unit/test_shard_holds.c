@@ -231,6 +231,26 @@ static void test_a_wrong_clock_ends_nothing(void **state)
     world_free(w);
 }
 
+/* The node samples the verdict on its clock, and may never see that it was in doubt. */
+static void test_settings_wait_no_longer_than_the_clock_is_in_doubt(void **state)
+{
+    (void)state;
+    struct world *w = world_promising(BANK_CLASS_FULL);
+    w->settings->shard.windows_count = 1;
+    world_apply_settings(w, 20);
+    struct duty_env *e = &world_elect(w)->duties.env;
+    world_run(w, 10 * MINUTE_MS);
+    w->clock.verdict = DUTY_CLOCK_UNKNOWN;
+    world_settings(w, 21);
+    duty_wake(e, DUTY_CONFIGURE);
+    world_run(w, 1);
+    assert_int_equal(e->settings->s.version, 20);
+    w->clock.verdict = DUTY_CLOCK_GOOD;
+    world_run(w, 2 * SETTINGS_LOOK_MS);
+    assert_int_equal(e->settings->s.version, 21);
+    world_free(w);
+}
+
 static enum sg_err submit_err;
 
 static void on_done(struct shard_submit *s, enum sg_err err, const struct submit_result *results)
@@ -279,6 +299,7 @@ int main(void)
         cmocka_unit_test(test_the_files_of_the_next_window),
         cmocka_unit_test(test_a_window_that_is_no_more),
         cmocka_unit_test(test_a_wrong_clock_ends_nothing),
+        cmocka_unit_test(test_settings_wait_no_longer_than_the_clock_is_in_doubt),
         cmocka_unit_test(test_a_wrong_clock_counts_no_days),
     };
     hash_init();
