@@ -50,7 +50,8 @@ unsigned note_outlook(struct submitter *q, const struct transfer *t, struct aren
     if (d->zone == NULL || t->after_prenote.n > 0) {
         return 0;
     }
-    bool is_known = d->s.shard.windows_count > 0 && ask(q, t, &f) == SG_OK;
+    bool is_known =
+        d->s.shard.windows_count > 0 && ask(q, t, &f) == SG_OK && duty_time_is_sane(f.window.close_ms);
     if (is_known) {
         r->window = arena_dup(a, d->s.shard.windows[f.window.window].name);
         r->closes_ms = f.window.close_ms;

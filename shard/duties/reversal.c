@@ -43,6 +43,9 @@ uint32_t reversal_leaves_day(const struct windows *w, const struct transfer *tra
         }
         bool has_next = windows_next_of(w, stream, windows_open_ms(w), &next) == SG_OK;
         struct day day = has_next ? next.day : zone_local(d->zone, duty_now_ms(w->env)).day; /* By hand. */
+        if (!duty_time_is_sane(has_next ? next.close_ms : duty_now_ms(w->env))) {
+            return 0;
+        }
         leaves = (uint32_t)day.n > leaves ? (uint32_t)day.n : leaves;
         last = stream;
     }

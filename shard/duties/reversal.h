@@ -11,7 +11,7 @@ MUST_USE enum sg_err reversal_complete(struct duty_env *e, struct transfer *t, s
                                        size_t why_size);
 
 /* command.submit.leaves_day of these: of the first window that is still open for them, and has their stream; where they
- * are of several the latest. */
+ * are of several the latest. 0: the day is not known, for want of the time zone or of a clock that shows a possible year. */
 uint32_t reversal_leaves_day(const struct windows *w, const struct transfer *transfers, size_t count);
 
 #endif

@@ -53,7 +53,8 @@ static const char *time_fault(struct apply *a, const struct settings *s, const s
     struct day limit = last_day(s, item);
     uint32_t leaves = a->command->submit.leaves_day;
     if (leaves == 0) {
-        return "the node that leads does not know this shard's time zone";
+        return "the node that leads does not know the day: it lacks this shard's time zone, or its clock is "
+               "wrong";
     }
     if (leaves <= (uint32_t)limit.n) {
         return NULL;

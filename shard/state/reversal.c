@@ -296,7 +296,8 @@ static const char *time_fault(const struct apply *a, const struct settings *s, c
                                    : calendar_next(&s->calendar, row->effective, REVERSAL_BANKING_DAYS);
     uint32_t leaves = a->command->submit.leaves_day;
     if (leaves == 0) {
-        return "the node that leads does not know this shard's time zone";
+        return "the node that leads does not know the day: it lacks this shard's time zone, or its clock is "
+               "wrong";
     }
     if (leaves <= (uint32_t)limit.n) {
         return NULL;

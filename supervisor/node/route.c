@@ -265,12 +265,41 @@ static bool is_known_to(const struct call *c, uint64_t node)
     return level_max == 0 || level_max >= request_kind_level(c->request.kind);
 }
 
+static void catalog_confirmed(struct group_read *r, enum sg_err err)
+{
+    struct call *c = CONTAINER_OF(r, struct call, exec.read);
+    if (err == SG_OK && c->node->catalog_ready && loop_now_ms(c->lane->loop) < c->deadline_ms) {
+        c->verb->run(c, NULL);
+    } else {
+        call_retry(c, SG_NOTLEADER, "no majority of nodes answered the catalog's leader in time");
+    }
+}
+
+/* A verb of the catalog answers from this node's model, also when it refuses a change or finds nothing to change. The
+ * model of a leader that was replaced unawares is old, so a majority is asked first. Programs of a lower level send no
+ * rounds back. */
+static void call_run_catalog(struct call *c)
+{
+    bool may_be_stale = !verb_is_change(&c->verb->facts) && request_flag(&c->request, "stale");
+    if (c->lane->level < LEVEL_READ || may_be_stale) {
+        c->verb->run(c, NULL);
+        return;
+    }
+    c->exec.read = (struct group_read){.done = catalog_confirmed};
+    enum sg_err err = group_read(c->node->catalog, &c->exec.read);
+    if (err != SG_OK) {
+        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the catalog's leader is busy or moved");
+    }
+}
+
 static void call_try_shared(struct call *c)
 {
     struct node *n = c->node;
     struct shared_group g = group_of(c);
     uint64_t guide = g.is_ready ? n->self->id : guide_of(c, g);
-    if (g.is_ready) {
+    if (g.is_ready && c->verb->facts.where != VERB_AUDIT) {
+        call_run_catalog(c);
+    } else if (g.is_ready) {
         c->verb->run(c, NULL);
     } else if (guide != 0 && !is_known_to(c, guide)) {
         call_fail(c, SG_REFUSED,

@@ -77,6 +77,8 @@ def attack_connections_that_break(s):
 def attack_connections_closed_in_a_message(s):
     """A message that makes the node close the connection, and more behind it. NNG's sockets did not survive that."""
     burst = HELLO + struct.pack(">QI", 4, 0x80000000) + struct.pack(">QIQ", 12, 0x80000000, 1) * 40
+    descriptors = f"/proc/{s.victim.proc.pid}/fd"
+    before = len(os.listdir(descriptors))
     for _ in range(200):
         sides = [dial(s.victim.peer) for _ in range(4)]
         for side in sides:
@@ -84,7 +86,7 @@ def attack_connections_closed_in_a_message(s):
         for side in sides:
             check(ended(side), "the connection stays")
             side.close()
-    s.payments.go_on()
+    until("its descriptors are free again", lambda: len(os.listdir(descriptors)) < before + 20)
 
 
 def attack_certificate_of_a_person(s):

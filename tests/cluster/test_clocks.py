@@ -57,6 +57,8 @@ def test_two_clocks_and_no_third():
         for node in c.nodes[1:]:
             node.start()
         c.wait_up()
+        # The catalog waits ten seconds for a founder that dies before it has told which levels it speaks.
+        until("the founders are registered", lambda: any("catalog.nodes_registered" in n.log_text() for n in c.nodes))
         c.nodes[2].kill()
         c.apply(settings(A, windows={A: [("W1", hours_from_now(4))]}))
         c.accept(transfers(A, 5))

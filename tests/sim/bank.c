@@ -269,7 +269,10 @@ static void do_list(struct errand *e)
     memcpy(e->list.name, e->name, sizeof e->name);
     bank_list_begin(&e->list);
     for (const struct bank_file *f = e->bank->files; f != NULL; f = f->next) {
-        CHECK(f->place != e->place || bank_list_add(&e->list, span_str(f->name)));
+        if (f->place == e->place && !bank_list_add(&e->list, span_str(f->name))) {
+            e->is_cut = true;
+            break;
+        }
     }
     bank_list_end(&e->list);
     e->answer = BANK_OK;

@@ -15,6 +15,7 @@
 struct bank_half {
     struct sim_bank *bank;
     struct sim_event *event;
+    enum bank_place old_place;
     char old[BANK_NAME_SIZE]; /* Of a rename; "": a file is being written. */
     char name[BANK_NAME_SIZE];
     struct bytes rest;
@@ -48,7 +49,7 @@ static void old_name_goes(void *arg)
 {
     struct bank_half *h = arg;
     struct sim_bank *b = h->bank;
-    struct bank_file **at = bank_find(b, BANK_STAGING, h->old);
+    struct bank_file **at = bank_find(b, h->old_place, h->old);
     struct delivery *d = bank_delivery_find(b, h->name);
     if (*at != NULL) {
         bank_unlink(at);
@@ -62,7 +63,7 @@ static void old_name_goes(void *arg)
 void lesser_rename(struct sim_bank *b, const struct bank_file *from, enum bank_place to_place,
                    const char *to_name, bool is_torn)
 {
-    struct bank_half half = {.rest = BYTES_NONE};
+    struct bank_half half = {.old_place = from->place, .rest = BYTES_NONE};
     struct bank_file *f = bank_file_add(b, to_place, to_name, span_bytes(&from->data));
     memcpy(half.old, from->name, sizeof half.old);
     (void)snprintf(half.name, sizeof half.name, "%s", to_name);

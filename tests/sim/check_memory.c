@@ -33,6 +33,17 @@ static struct kept cached(struct sim_host *h)
     return sum;
 }
 
+/* A node that has lost its rows gets those of the others. */
+static uint64_t rows_most(struct sim *s, unsigned lane)
+{
+    uint64_t most = 0;
+    for (struct sim_host *h = s->hosts; h < s->hosts + s->plan.nodes; h++) {
+        uint64_t rows = lane < h->lanes_count ? mem_kv_count(h->lanes[lane].disk, KV_STATE) : 0;
+        most = rows > most ? rows : most;
+    }
+    return most;
+}
+
 void memory_look(struct sim_host *h)
 {
     uint64_t most = WORKING_MAX_BYTES;
@@ -45,7 +56,7 @@ void memory_look(struct sim_host *h)
     for (unsigned i = 0; i < h->lanes_count; i++) {
         const struct lane *l = &h->node->lanes[i];
         most += GROUP_MAX_BYTES * l->slots_count + DECODED_FACTOR * writer_pending_bytes(l->writer);
-        most += (uint64_t)SPOOLS_MAX * SPOOLED_RECORD_BYTES * mem_kv_count(h->lanes[i].disk, KV_STATE);
+        most += (uint64_t)SPOOLS_MAX * SPOOLED_RECORD_BYTES * rows_most(h->sim, i);
     }
     if (h->memory > most) {
         sim_fail(h->sim, "I-10",

@@ -3,6 +3,7 @@
 
 #include "proto/base/check.h"
 #include "shard/ach/zone.h"
+#include "supervisor/node/node_impl.h"
 #include "tests/sim/access.h"
 #include "tests/sim/company.h"
 #include "tests/sim/streams.h"
@@ -203,10 +204,23 @@ static void apply_last(void *arg)
     config_apply(arg, APPLY_TRIES);
 }
 
-/* A file of before the level was raised (impl NULL) has no offsets, and a later file has made a shard balanced meanwhile. */
+static bool is_level_behind(const struct sim *s)
+{
+    for (const struct sim_host *h = s->hosts; h < s->hosts + s->plan.nodes; h++) {
+        if (!h->up || h->node == NULL || h->node->model->level.level < LEVEL_READ) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A file of before the level was raised (impl NULL) has no offsets, and a later file has made a shard balanced meanwhile. Or a file of
+ * after it came to a leader that was replaced before, and that can't ask a majority at its level. */
 static bool is_overtaken(const struct client_call *c, const char *refusal)
 {
-    return c->impl == NULL && levels_are_raised(c->sim) && strstr(refusal, "has no offset") != NULL;
+    return c->impl == NULL
+               ? levels_are_raised(c->sim) && strstr(refusal, "has no offset") != NULL
+               : strstr(refusal, "the cluster stands at level 1") != NULL && is_level_behind(c->sim);
 }
 
 static void applied(struct client_call *c, const struct reply *r)

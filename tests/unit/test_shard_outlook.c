@@ -282,6 +282,9 @@ static void test_a_reversal_leaves_with_an_open_window(void **state)
     duties_told(d, COMMAND_CLOSE);
     world_run(w, 100);
     assert_int_equal(reversal_leaves_day(&d->windows, &t, 1), day_of(2026, 11, 24).n);
+    d->windows.has_next = false;                 /* As a new leader has it, */
+    w->clock.back_ms = duty_now_ms(&d->env) - 1; /* whose clock shows the first moment of 1970. */
+    assert_int_equal(reversal_leaves_day(&d->windows, &t, 1), 0);
     world_free(w);
 }
 

@@ -208,7 +208,7 @@ static bool answers_alone(enum request_kind kind, uint32_t aba)
     }
     node_world_advance(w, 15000);
     assert_int_equal(node_world_answers(w, call), 1);
-    assert_int_equal(node_world_answer(w, call)->err, aba == ABA_A ? SG_OK : SG_NOTFOUND);
+    assert_int_equal(node_world_answer(w, call)->err, aba == ABA_A || aba == 0 ? SG_OK : SG_NOTFOUND);
     node_world_free(w);
     return alone;
 }
@@ -219,9 +219,11 @@ static void no_leader_answers_alone(void **state)
     (void)state;
     assert_false(answers_alone(REQUEST_WINDOWS_LIST, ABA_A));
     assert_false(answers_alone(REQUEST_WINDOWS_LIST, 91000019));
+    assert_false(answers_alone(REQUEST_OP_LIST, 0));
     fault_set_bugs("read-without-round");
     assert_true(answers_alone(REQUEST_WINDOWS_LIST, ABA_A));
     assert_true(answers_alone(REQUEST_WINDOWS_LIST, 91000019));
+    assert_true(answers_alone(REQUEST_OP_LIST, 0));
     fault_set_bugs("");
 }
 
