@@ -126,8 +126,10 @@
 #define ESTIMATE_MAX_MS (30 * 86400000ull) /* and never a longer one than this. */
 #define RECONNECT_MIN_MS 50                /* Between nodes. */
 #define RECONNECT_MAX_MS 500
-#define PIPE_READ_BYTES (64u << 10)        /* A connection on NNG reads with at least this much room, */
-#define PIPE_KEPT_BYTES (256u << 10)       /* and keeps no larger buffer when that is empty. */
+#define PIPE_READ_BYTES (64u << 10)  /* A connection on NNG reads with at least this much room, */
+#define PIPE_KEPT_BYTES (256u << 10) /* and keeps no larger buffer when that is empty. */
+#define PIPES_UNREAPED_MAX \
+    32 /* So many connections are accepted before those that have ended must be closed. */
 #define PEER_REPLIES_MAX_BYTES (64u << 10) /* Of a TLS session with a node that does not read them. */
 
 /* --- Store -------------------------------------------------------------- */

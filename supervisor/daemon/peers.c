@@ -76,7 +76,7 @@ void peers_event(struct peers *p, struct peer_event event)
         p->head = e;
     }
     p->tail = e;
-    p->inbound_bytes += e->frame.n;
+    p->inbound_bytes += sizeof *e + e->frame.n; /* Empty frames take room and time, too. */
     if (!p->scheduled && !p->closing) {
         p->scheduled = true;
         loop_post(p->loop, &p->drain);
@@ -155,7 +155,7 @@ static struct peer_event *event_pop(struct peers *p)
     if (e != NULL) {
         p->head = e->next;
         p->tail = p->head == NULL ? NULL : p->tail;
-        p->inbound_bytes -= e->frame.n;
+        p->inbound_bytes -= sizeof *e + e->frame.n;
     }
     p->scheduled = e != NULL;
     peers_unlock(p);
@@ -170,7 +170,7 @@ static void on_drain(struct task *task)
     size_t taken_bytes = 0;
     struct peer_event *e = NULL;
     while (taken_bytes < INBOUND_TURN_BYTES && (e = event_pop(p)) != NULL) {
-        taken_bytes += e->frame.n; /* The last one may take it further. */
+        taken_bytes += sizeof *e + e->frame.n; /* The last one may take it further. */
         peers_deliver(p, e);
         mem_free(e);
     }

@@ -49,6 +49,7 @@ struct pipes {
     nng_aio *aio; /* Accepts or dials, or sleeps before the next try. */
     bool is_busy; /* That aio's callback is still to come. */
     bool is_sleeping, is_stopped, is_paused;
+    bool is_reaping;  /* Nobody is accepted until on_reaped(). */
     uint32_t wait_ms; /* The next sleep takes up to this long. */
     uint64_t count;   /* Of connections so far. */
     size_t slots_count;
@@ -93,7 +94,8 @@ static void read_begin(struct slot *s)
     size_t n = s->in.n;
     (void)bytes_extend(&s->in, PIPE_READ_BYTES);
     s->in.n = n;
-    const nng_iov room = {s->in.p + n, s->in.cap - n};
+    const nng_iov room = {s->in.p + n,
+                          s->has_greeted ? s->in.cap - n : GREETING_SIZE - n}; /* So a pause holds. */
     CHECK(nng_aio_set_iov(s->read_aio, 1, &room) == 0);
     /* A silent stranger makes way for newer ones. A dialer has no other way out of a silence. */
     bool is_patient = s->has_greeted || s->pipes->listener != NULL;
@@ -133,7 +135,7 @@ static void slot_close(struct slot *s)
 /* Asks for the next connection, if there is a place for it. */
 static void connect_next(struct pipes *ps, bool sleeps_first)
 {
-    if (ps->is_busy || ps->is_stopped || slot_free_one(ps) == NULL) {
+    if (ps->is_busy || ps->is_reaping || ps->is_stopped || slot_free_one(ps) == NULL) {
         return;
     }
     ps->is_busy = true;
@@ -200,6 +202,27 @@ static void strangers_limit(struct pipes *ps)
 
 /* --- NNG's callbacks ------------------------------------------------------------------------------ */
 
+static void on_reaped(void *arg)
+{
+    struct pipes *ps = arg;
+    lock(ps);
+    ps->is_reaping = false;
+    (void)pthread_cond_broadcast(&ps->slot_freed);
+    connect_next(ps, false);
+    unlock(ps);
+}
+
+/* nng_stream_free() leaves the descriptor to NNG's reaper thread, which closes more slowly than a stranger connects. The
+ * reaper works in order, so it ends this sleep when it has caught up. Under the lock. */
+static void reaper_await(struct pipes *ps)
+{
+    nng_aio *mark = NULL;
+    CHECK(nng_aio_alloc(&mark, on_reaped, ps) == 0);
+    ps->is_reaping = true;
+    nng_sleep_aio(INT32_MAX, mark);
+    nng_aio_reap(mark);
+}
+
 static void on_connected(void *arg)
 {
     struct pipes *ps = arg;
@@ -211,9 +234,13 @@ static void on_connected(void *arg)
     if (stream != NULL && ps->is_stopped) {
         nng_stream_free(stream);
     } else if (stream != NULL) {
-        ps->wait_ms = RECONNECT_MIN_MS;
+        ps->wait_ms =
+            ps->listener != NULL ? RECONNECT_MIN_MS : ps->wait_ms; /* A dialer waits for the greeting. */
         slot_begin(slot_free_one(ps), stream);
         strangers_limit(ps);
+        if (ps->listener != NULL && ps->count % PIPES_UNREAPED_MAX == 0) {
+            reaper_await(ps);
+        }
     }
     connect_next(ps, has_failed);
     unlock(ps);
@@ -297,6 +324,7 @@ static void on_read(void *arg)
         goes_on = deliver(s);
     }
     lock(ps);
+    ps->wait_ms = s->has_greeted ? RECONNECT_MIN_MS : ps->wait_ms;
     goes_on = goes_on && !s->is_closed;
     if (!goes_on) {
         slot_close(s);
@@ -437,7 +465,13 @@ void pipes_stop(struct pipes *ps)
             (void)pthread_cond_wait(&ps->slot_freed, &ps->lock);
         }
     }
+    while (ps->is_reaping) {
+        (void)pthread_cond_wait(&ps->slot_freed, &ps->lock);
+    }
     unlock(ps);
+    if (ps->dialer != NULL) { /* First: NNG 1.10 does not wait for a dial that was cancelled twice. */
+        nng_stream_dialer_close(ps->dialer);
+    }
     if (ps->aio != NULL) {
         nng_aio_stop(ps->aio); /* Waits for its callback, which begins nothing now. */
         nng_aio_free(ps->aio);
@@ -449,7 +483,6 @@ void pipes_stop(struct pipes *ps)
         ps->listener = NULL;
     }
     if (ps->dialer != NULL) {
-        nng_stream_dialer_close(ps->dialer);
         nng_stream_dialer_free(ps->dialer);
         ps->dialer = NULL;
     }

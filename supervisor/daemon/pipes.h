@@ -53,7 +53,7 @@ size_t pipes_unsent_bytes(struct pipes *ps, uint32_t id);
 void pipes_close(struct pipes *ps, uint32_t id);
 /* A trusted connection does not make way for newer ones. At most NODES_MAX are trusted at a time. */
 void pipes_trust(struct pipes *ps, uint32_t id, bool is_trusted);
-/* While paused, no connection is read beyond the bytes that have been read. */
+/* While paused, no connection begins to read a message. NNG polls busily for a paused local socket whose other side has closed. */
 void pipes_pause(struct pipes *ps, bool is_paused);
 /* Stops it first. NULL is allowed. */
 void pipes_free(struct pipes *ps);
