@@ -50,6 +50,7 @@ struct call {
     uint64_t retry_ms;               /* Parked: not before. */
     uint64_t request_id;             /* Forwarded under this number. */
     uint64_t sent_to, sent_ms;       /* Node it was forwarded to, and when. */
+    uint64_t leader_tried;           /* The leader that the lane knew as the last try began. */
     uint64_t replicas[REPLICAS_MAX]; /* By the catalog, set on lane 0. */
     size_t replicas_count;
     bool started;         /* Something may have happened already. */

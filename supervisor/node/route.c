@@ -19,6 +19,7 @@
 static void call_try(struct call *c);
 static void call_locate(struct call *c);
 static void call_go(struct call *c);
+static uint64_t leader_of(const struct call *c);
 
 /* --- Waiting ------------------------------------------------------------------------- */
 
@@ -48,6 +49,13 @@ void route_park(struct call *c)
     c->retry_ms = loop_now_ms(c->lane->loop) + PARK_RETRY_MS;
     c->next = route_of(c)->parked;
     route_of(c)->parked = c;
+    /* The news of another leader came while the try was under way, and woke only the calls that were parked then. */
+    uint64_t leader = leader_of(c);
+    if (leader != 0 && leader != c->leader_tried) {
+        c->leader_tried = leader;
+        c->retry_ms = 0;
+        lane_tick_soon(c->lane);
+    }
 }
 
 static void call_expire(struct call *c)
@@ -341,8 +349,17 @@ static void call_try_there(struct call *c)
     }
 }
 
+/* As this lane knows it; 0: nobody. */
+static uint64_t leader_of(const struct call *c)
+{
+    enum verb_where where = verb_where(&c->verb->facts, &c->request);
+    const struct lane_slot *s = where == VERB_LEADER ? lane_slot(c->lane, c->request.routing_number.n) : NULL;
+    return is_shared(c) ? group_of(c).leader : s != NULL ? s->leader : 0;
+}
+
 static void call_try(struct call *c)
 {
+    c->leader_tried = leader_of(c);
     if (c->lane->leaving_stopped) {
         call_stopped(c);
     } else if (c->verb->facts.where == VERB_THERE) {
@@ -365,10 +382,7 @@ static void call_arrive(struct task *t)
 /* It was sent to the leader of then, who says nothing, and somebody else leads now. */
 static bool waits_for_a_past_leader(const struct call *c, uint64_t now)
 {
-    enum verb_where where = verb_where(&c->verb->facts, &c->request);
-    const struct lane_slot *s = where == VERB_LEADER ? lane_slot(c->lane, c->request.routing_number.n) : NULL;
-    uint64_t leader = is_shared(c) ? group_of(c).leader : s != NULL ? s->leader : 0;
-
+    uint64_t leader = leader_of(c);
     return leader != 0 && leader != c->sent_to && now - c->sent_ms >= SILENT_LEADER_MS &&
            call_is_repeatable(c);
 }

@@ -23,8 +23,8 @@ import time
 from setting import number, table, value
 from bank import Bank
 from big import load
-from harness import A, B, Cluster, check, main, routing_number, same, settings, transfers, until
-from port import Port
+from harness import A, B, ROOT, Cluster, check, main, routing_number, same, settings, transfers, until
+from port import Port, kinds, request
 
 SHARDS = number("--shards", 400)
 LEADERS = number("--leaders", 1000)
@@ -43,6 +43,7 @@ class Payer:
     def __init__(self, c, aba, to=None):
         self.c, self.aba, self.to = c, aba, to or c.nodes[:1]
         self.took, self.failed, self.stopping = [], [], threading.Event()
+        self.counts = [0] * ASKERS
         self.threads = [threading.Thread(target=self._run, args=(i,)) for i in range(ASKERS)]
 
     def __enter__(self):
@@ -62,6 +63,7 @@ class Payer:
             begun = time.monotonic()
             error, _ = port.submit(batch)
             self.took.append((time.monotonic() - begun) * 1000)
+            self.counts[i] += 1
             if error:
                 self.failed.append(error)
         port.close()
@@ -109,23 +111,33 @@ def transfer():
         with Payer(c, A, to=c.nodes) as payer:
             until("payments flow", lambda: len(payer.took) > 100)
 
-            def longest_beside(*words):
-                payer.take()
-                done = c.ask(*words, A)
-                until("payments flow again", lambda: len(payer.took) > 4 * ASKERS)
-                return done, max(payer.take())
+            port, kind = Port(c.nodes[0]), kinds(ROOT)
 
-            # In turns with a verb that moves nothing: the tool's own start holds payments up, where it shares their cores.
-            moved, calm = [], []
-            for _ in range(ROUNDS):
-                done, ms = longest_beside("leader", "transfer")
-                same(done["outcome"], "TRANSFERRED", "outcome")
-                moved.append(ms)
-                calm.append(longest_beside("shards", "show")[1])
+            def longest_beside(act):
+                """Of the payments that were under way at any time of act(), and of the next one of each client."""
+                payer.take()
+                act()
+                ended = list(payer.counts)
+                until("payments flow again", lambda: all(n >= e + 2 for n, e in zip(payer.counts, ended)), every=0.001)
+                return max(payer.take())
+
+            def moves():
+                same(c.ask("leader", "transfer", A)["outcome"], "TRANSFERRED", "outcome")
+
+            def moves_by_port():
+                answer = port.call(request(kind["REQUEST_LEADER_TRANSFER"], A, 10000))
+                check(b'"TRANSFERRED"' in answer, f"it answers {answer}")
+
+            # In turns with a verb that moves nothing. The tool's own start holds payments up, where it shares their cores.
+            acts = {"the leader moves, asked over a connection that stands": moves_by_port,
+                    "it stays, asked so": lambda: port.ask(kind["REQUEST_SHARDS_SHOW"], A, 10000),
+                    "the leader moves, asked by the tool": moves,
+                    "it stays, asked by the tool": lambda: c.ask("shards", "show", A)}
+            rounds = [[longest_beside(act) for act in acts.values()] for _ in range(ROUNDS)]
+            port.close()
         same(payer.failed, [], "payments that failed")
     table([f"longest wait of any client, {ROUNDS} times", "p50 ms", "p99 ms"],
-          [[name, f"{statistics.median(ms):.1f}", f"{percentile(ms, 0.99):.1f}"]
-           for name, ms in (("the leader moves", moved), ("it stays", calm))])
+          [[name, f"{statistics.median(ms):.1f}", f"{percentile(ms, 0.99):.1f}"] for name, ms in zip(acts, zip(*rounds))])
 
 
 def move():

@@ -84,7 +84,7 @@ def pay_each(cluster, numbers, round_):
 
 
 def restart_all(cluster, numbers, round_):
-    """Seconds until every shard has a leader; and until each has taken a payment."""
+    """Seconds until every shard has a leader; until each has taken a payment; and what such payments take by themselves."""
     for node in cluster.nodes:
         node.terminate()
     for node in cluster.nodes:
@@ -93,11 +93,13 @@ def restart_all(cluster, numbers, round_):
     cluster.start()
     wait_led(cluster, cluster.nodes)
     led = time.monotonic() - begun
-    pay_each(cluster, numbers, round_)
+    pay_each(cluster, numbers, 2 * round_)
     accepted = time.monotonic() - begun
+    pay_each(cluster, numbers, 2 * round_ + 1)
+    again = time.monotonic() - begun - accepted
     until("each has its payment",
-          lambda: all(s["pending_entries"] == round_ + 1 for s in cluster.ask("shards", "list")["shards"]))
-    return led, accepted
+          lambda: all(s["pending_entries"] == 2 * round_ + 2 for s in cluster.ask("shards", "list")["shards"]))
+    return led, accepted, again
 
 
 def main():
@@ -114,7 +116,7 @@ def main():
         cpu, memory = idle(c, QUIET_S)
         status, listed = takes(c, "status"), takes(c, "shards", "list")
         killed, leaders = kill_one(c)
-        restarted, accepted = map(statistics.median, zip(*(restart_all(c, numbers, i) for i in range(LOOKS))))
+        restarted, accepted, again = map(statistics.median, zip(*(restart_all(c, numbers, i) for i in range(LOOKS))))
     print(f"{SHARDS} routing numbers on three nodes, on one machine with {os.cpu_count()} cores, load "
           f"{os.getloadavg()[0]:.0f}.\n")
     table(["", "measured", "wanted"], [
@@ -127,6 +129,7 @@ def main():
         [f"a node killed until its {leaders} shards are led again", f"{killed:.2f} s", "1 s"],
         ["all started again until all are led", f"{restarted:.1f} s", "5 s"],
         ["until each has taken a payment", f"{accepted:.1f} s", ""],
+        ["one more payment to each, right afterwards", f"{again:.1f} s", ""],
     ])
 
 

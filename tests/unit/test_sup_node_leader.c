@@ -227,6 +227,39 @@ static void no_leader_answers_alone(void **state)
     fault_set_bugs("");
 }
 
+static bool is_not_for(void *deaf, size_t from, size_t to, struct span frame)
+{
+    (void)from;
+    (void)frame;
+    return to != *(size_t *)deaf;
+}
+
+/* A try at the old leader fails when the new one is known already: the next try does not wait for the lane's tick. */
+static void calls_follow_a_leader_at_once(void **state)
+{
+    (void)state;
+    struct node_world *w = node_check_serving(1);
+    const struct request move = {
+        .kind = REQUEST_LEADER_TRANSFER, .routing_number = {ABA_A}, .timeout_ms = 5000};
+    struct transfer t = node_world_transfer("a", ABA_A);
+    const struct request pay = {
+        .kind = REQUEST_SUBMIT, .routing_number = {ABA_A}, .transfers = &t, .transfers_count = 1};
+    node_world_advance(w, 2000);
+    size_t old = node_world_leader(w, ABA_A, 5000);
+    size_t asked = (old + 1) % 3;
+    node_world_set_filter(w, is_not_for, &old);
+    size_t call = node_world_send(w, asked, &pay);
+    node_world_advance(w, 10);
+    node_world_set_filter(w, NULL, NULL);
+    node_check_ok(node_world_ask(w, old, &move, 500));
+    node_world_advance(w, 200);
+    assert_null(node_world_answer(w, call));
+    route_peer_down(&node_world_node(w, asked)->routes[0], old + 1);
+    node_world_advance(w, 15);
+    node_check_ok(node_world_answer(w, call));
+    node_world_free(w);
+}
+
 /* Who has a replica and hears nobody tells what it has, if that will do. */
 static void a_replica_alone_tells_of_the_past(void **state)
 {
@@ -311,6 +344,7 @@ int main(void)
         cmocka_unit_test(leadership_stays_while_a_file_goes_to_the_bank),
         cmocka_unit_test(a_preferred_node_takes_leadership_back),
         cmocka_unit_test(no_leader_answers_alone),
+        cmocka_unit_test(calls_follow_a_leader_at_once),
         cmocka_unit_test(a_replica_alone_tells_of_the_past),
         cmocka_unit_test(the_heir_is_who_is_furthest),
     };
