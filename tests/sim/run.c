@@ -136,10 +136,12 @@ static void wait_for(struct sim *s, bool (*holds)(struct sim *s, char *why, size
 }
 
 /* One request of a shard is under way at a time: for each file that may be left
- * ten of them, of which none takes longer than the slowest and most far less. */
+ * ten of them, of which none takes longer than the slowest and most far less. Inbound files count, too: nobody has waited
+ * for those of a bank that broke its word. */
 static void wait_for_banks(struct sim *s, bool (*holds)(struct sim *s, char *why, size_t why_size))
 {
-    uint64_t files = s->people.total / s->plan.max_lines + s->plan.closes_max + s->plan.windows;
+    uint64_t files =
+        s->people.total / s->plan.max_lines + s->plan.closes_max + s->plan.windows + inbound_laid(s);
     wait_until(s, "L-1", holds, 1000 * s->plan.calm_ms + files * REQUESTS_OF_FILE * s->plan.bank_max_us);
 }
 
