@@ -99,6 +99,21 @@ bool check_holds(struct sim *s, struct sim_host *h, unsigned number)
     return best == NULL;
 }
 
+/* A leader that has asked the others whether it can do without a voter removes it at its next look. A node that dies between
+ * its answer and that look may be one of the last two. */
+bool check_is_voter_leaving(struct sim *s)
+{
+    for (unsigned i = 0; i < s->plan.nodes; i++) {
+        for (unsigned number = 0; number < SIM_GROUPS_MAX; number = check_next(s, number)) {
+            const struct group *g = check_group(&s->hosts[i], number);
+            if (g != NULL && g->raft.state == RAFT_LEADER && g->removal.node != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 bool check_can_do_without(struct sim *s, const struct sim_host *h)
 {
     for (unsigned number = 0; number < SIM_GROUPS_MAX; number = check_next(s, number)) {

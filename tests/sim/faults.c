@@ -525,7 +525,7 @@ static struct sim_host *choose_away(struct sim *s)
 {
     unsigned first = (unsigned)sim_below(s, s->plan.nodes);
     struct sim_host *any = NULL;
-    if (!s->plan.stays_away || s->plan.rot || s->plan.wipe) {
+    if (!s->plan.stays_away || s->plan.rot || s->plan.wipe || check_is_voter_leaving(s)) {
         return NULL;
     }
     for (unsigned i = 0; i < s->plan.nodes; i++) {

@@ -446,6 +446,7 @@ bool check_is_excused(struct sim_host *h, unsigned number);
 bool check_holds(struct sim *s, struct sim_host *h, unsigned number);
 /* Had every group a quorum without this host, with each set of voters it ever had? */
 bool check_can_do_without(struct sim *s, const struct sim_host *h);
+bool check_is_voter_leaving(struct sim *s);
 
 /* --- totals.c -------------------------------------------------------------------------------------- */
 
