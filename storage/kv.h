@@ -35,6 +35,15 @@ enum kv_table {
 
 struct kv_txn; /* Of the implementation. */
 
+/* A job goes back and forth between few kinds of rows, and within each kind from one key to its neighbour. A store may
+ * remember where it was last in each region, and look there first. Keys begin with a group and a kind of row (eight bytes
+ * and one), which make the region; any other key is found all the same. */
+#define KV_REGIONS 29u
+static inline unsigned kv_region(struct span key)
+{
+    return key.n > 8 ? (unsigned)(key.p[7] + key.p[8]) % KV_REGIONS : 0;
+}
+
 /* What an implementation provides: raw bytes, no checksums. Spans handed out
  * are valid until the transaction ends or, in a write transaction, until the
  * next put or del. Keys stored have 1 to KEY_SIZE_MAX_BYTES bytes; a key to

@@ -19,6 +19,7 @@
 
 #define READER_CHECK_BEGINS 1024
 #define IDLE_READERS 16 /* Kept at most. */
+#define CURSORS (KV_TABLES + KV_REGIONS)
 
 struct table_cursor {
     MDB_cursor *cursor; /* NULL: not open. */
@@ -32,7 +33,8 @@ struct kv_txn {
     bool is_spent;             /* LMDB answers nothing in it any more. */
     bool has_failed;           /* A write in it did, which need be no damage. */
     bool has_table[KV_TABLES]; /* That it is there was looked at. */
-    struct table_cursor cursors[KV_TABLES];
+    struct table_cursor cursors[CURSORS];
+    struct table_cursor *walked[KV_TABLES]; /* Of the last seek; NULL: there was none. */
     struct kv_txn *next_idle;
 };
 
@@ -181,7 +183,7 @@ static bool give_idle(struct lmdb_readers *r, struct kv_txn *txn)
 
 static void free_reader(struct kv_txn *txn)
 {
-    for (int i = 0; i < KV_TABLES; i++) {
+    for (unsigned i = 0; i < CURSORS; i++) {
         if (txn->cursors[i].cursor != NULL) {
             mdb_cursor_close(txn->cursors[i].cursor);
         }
@@ -221,11 +223,11 @@ static enum sg_err lmdb_begin(void *impl, bool write, struct kv_txn **out)
 
 static void end_read(struct lmdb_store *s, struct kv_txn *txn)
 {
-    for (int i = 0; i < KV_TABLES; i++) {
+    for (unsigned i = 0; i < CURSORS; i++) {
         txn->cursors[i].is_stale = true;
         txn->cursors[i].is_placed = false;
-        txn->has_table[i] = false;
     }
+    memset(txn->has_table, 0, sizeof txn->has_table);
     mdb_txn_reset(txn->txn);
     if (txn->is_spent || !give_idle(s->readers, txn)) {
         free_reader(txn);
@@ -290,9 +292,15 @@ static enum sg_err lmdb_commit(void *impl, struct kv_txn *txn)
     return rc == 0 ? commit_result(s) : write_error(s, "commit", rc);
 }
 
-static int ready_cursor(struct lmdb_store *s, struct kv_txn *txn, enum kv_table table)
+/* LMDB looks first at the page where a cursor stands, so a reader has one for each region of the rows. A writer has one
+ * for each table: LMDB would move all others over each change. */
+static struct table_cursor *cursor_for(struct kv_txn *txn, enum kv_table table, struct span key)
 {
-    struct table_cursor *c = &txn->cursors[table];
+    return &txn->cursors[table == KV_STATE && !txn->write ? KV_TABLES + kv_region(key) : (unsigned)table];
+}
+
+static int ready_cursor(struct lmdb_store *s, struct kv_txn *txn, enum kv_table table, struct table_cursor *c)
+{
     int rc = 0;
     if (c->cursor == NULL) {
         rc = mdb_cursor_open(txn->txn, s->tables[table], &c->cursor);
@@ -307,11 +315,11 @@ static enum sg_err lmdb_get(void *impl, struct kv_txn *txn, enum kv_table table,
                             struct span *value)
 {
     struct lmdb_store *s = impl;
-    struct table_cursor *c = &txn->cursors[table];
+    struct table_cursor *c = cursor_for(txn, table, key);
     MDB_val k = val_of(key);
     MDB_val v;
     lmdb_trap_begin(&s->place, "get", table, key);
-    int rc = ready_cursor(s, txn, table);
+    int rc = ready_cursor(s, txn, table, c);
     rc = rc == 0 ? mdb_cursor_get(c->cursor, &k, &v, MDB_SET) : rc;
     rc = rc == 0 && !is_whole(v) ? MDB_CORRUPTED : rc;
     rc = rc == MDB_NOTFOUND ? not_found_in(txn, table) : rc;
@@ -339,12 +347,12 @@ static enum sg_err lmdb_put(void *impl, struct kv_txn *txn, enum kv_table table,
                             struct span value)
 {
     struct lmdb_store *s = impl;
-    struct table_cursor *c = &txn->cursors[table];
+    struct table_cursor *c = cursor_for(txn, table, key);
     CHECK(txn->write);
     MDB_val k = val_of(key);
     MDB_val v = val_of(value);
     lmdb_trap_begin(&s->place, "put", table, key);
-    int rc = ready_cursor(s, txn, table);
+    int rc = ready_cursor(s, txn, table, c);
     rc = rc == 0 ? mdb_cursor_put(c->cursor, &k, &v, 0) : rc;
     lmdb_trap_end();
     c->is_placed = false;
@@ -419,11 +427,14 @@ static enum sg_err lmdb_seek(void *impl, struct kv_txn *txn, enum kv_table table
                              bool backwards, struct span *found, struct span *value)
 {
     struct lmdb_store *s = impl;
-    struct table_cursor *c = &txn->cursors[table];
+    struct table_cursor *c = txn->walked[table];
     MDB_val k;
     MDB_val v;
     lmdb_trap_begin(&s->place, "seek", table, key);
-    int rc = ready_cursor(s, txn, table);
+    /* A walk goes on with its cursor, whatever region a key names: a search by a key that has rotted leads elsewhere. */
+    c = c != NULL && !backwards && is_next(c, key) ? c : cursor_for(txn, table, key);
+    txn->walked[table] = c;
+    int rc = ready_cursor(s, txn, table, c);
     if (rc == 0) {
         rc = backwards ? seek_backwards(c, key, &k, &v) : seek_forwards(c, key, &k, &v);
     }

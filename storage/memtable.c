@@ -28,8 +28,9 @@ struct tree_node {
 };
 
 struct tree {
-    struct tree_node *root; /* NULL: empty. */
-    unsigned depth;         /* Branches above a leaf. */
+    struct tree_node *root;                /* NULL: empty. */
+    unsigned depth;                        /* Branches above a leaf. */
+    struct tree_node *fingers[KV_REGIONS]; /* The leaf that a key of this region led to last, or NULL. */
 };
 
 struct memtable {
@@ -40,7 +41,7 @@ struct memtable {
 /* Where a key is, or would be. */
 struct position {
     struct slot slot;                   /* Of the key. */
-    struct tree_node *nodes[DEPTH_MAX]; /* From the leaf up, */
+    struct tree_node *nodes[DEPTH_MAX]; /* From the leaf up, as far as the search has come down, */
     unsigned at[DEPTH_MAX];             /* and the first slot of each that is greater than the key. */
     bool is_found;                      /* It is the leaf's slot before that one. */
 };
@@ -65,8 +66,17 @@ static int compare(const struct slot *own, struct span key, const struct slot *o
     return span_cmp(key, key_of(other->change));
 }
 
+/* Each leaf but the first begins with the least key that leads to it. A leaf that one more key would split is reached from
+ * the root, as its branches change then. */
+static bool leads_to(const struct tree_node *leaf, const struct slot *own, struct span key)
+{
+    return leaf != NULL && leaf->count > 0 && leaf->count < FANOUT - 1 &&
+           compare(own, key, &leaf->slots[0]) >= 0 &&
+           (leaf->behind == NULL || compare(own, key, &leaf->behind->slots[0]) < 0);
+}
+
 /* The tree is not empty. */
-static void locate(const struct tree *t, struct span key, struct position *p)
+static void locate(struct tree *t, struct span key, struct position *p)
 {
     uint8_t head[HEAD_WORDS * 8] = {0};
     if (key.n > 0) {
@@ -75,13 +85,15 @@ static void locate(const struct tree *t, struct span key, struct position *p)
     for (size_t i = 0; i < HEAD_WORDS; i++) {
         p->slot.head[i] = be64_get(head + 8 * i);
     }
-    struct tree_node *node = t->root;
-    for (unsigned level = t->depth;; level--) {
+    struct tree_node **finger = &t->fingers[kv_region(key)];
+    bool is_near = leads_to(*finger, &p->slot, key);
+    struct tree_node *node = is_near ? *finger : t->root;
+    for (unsigned level = is_near ? 0 : t->depth;; level--) {
         unsigned low = level > 0 ? 1 : 0;
         unsigned high = node->count;
         p->is_found = false;
         /* Keys in no order meet a leaf that is in no cache: one wait for all of it, and not one a comparison. */
-        for (unsigned i = 1; level == 0 && i < FANOUT * 3 / 4; i += 2) {
+        for (unsigned i = 1; level == 0 && !is_near && i < FANOUT * 3 / 4; i += 2) {
             __builtin_prefetch(&node->slots[i]);
         }
         while (low < high && !p->is_found) {
@@ -94,6 +106,7 @@ static void locate(const struct tree *t, struct span key, struct position *p)
         p->nodes[level] = node;
         p->at[level] = low;
         if (level == 0) {
+            *finger = node;
             return;
         }
         node = node->children[low - 1];
@@ -199,7 +212,7 @@ void memtable_put(struct memtable *m, enum kv_table table, struct span key, stru
     }
 }
 
-bool memtable_get(const struct memtable *m, enum kv_table table, struct span key, struct span *value)
+bool memtable_get(struct memtable *m, enum kv_table table, struct span key, struct span *value)
 {
     struct position p;
     if (m->trees[table].root == NULL) {
@@ -212,7 +225,7 @@ bool memtable_get(const struct memtable *m, enum kv_table table, struct span key
     return p.is_found;
 }
 
-bool memtable_seek(const struct memtable *m, enum kv_table table, struct span key, bool backwards,
+bool memtable_seek(struct memtable *m, enum kv_table table, struct span key, bool backwards,
                    struct span *found, struct span *value)
 {
     struct position p;

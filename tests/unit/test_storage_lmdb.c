@@ -319,6 +319,36 @@ static void test_a_changed_key_can_be_deleted(void **state)
     kv_close(&f->kv);
 }
 
+/* A backup of a damaged store walks so. Such a key names another region, whether a lower or a higher one. */
+static void test_a_reader_walks_past_a_changed_key(void **state)
+{
+    struct test_lmdb *f = *state;
+    struct kv_txn *txn;
+    struct kv_cursor c;
+    enum sg_err err;
+    unsigned whole = 0, damaged = 0;
+    test_lmdb_open(f);
+    for (int i = 0; i < 10; i++) {
+        char key[] = "transfer-0";
+        key[9] = (char)('0' + i);
+        assert_int_equal(test_lmdb_put(&f->kv, key, span_str("x")), SG_OK);
+    }
+    kv_close(&f->kv);
+    assert_true(edit_file(f, "transfer-3", "transferZ3") > 0);
+    assert_true(edit_file(f, "transfer-7", "transfer!7") > 0);
+    test_lmdb_open(f);
+    assert_int_equal(kv_begin(&f->kv, false, &txn), SG_OK);
+    kv_cursor_init(&c, &f->kv, txn, KV_STATE, span_str("transfer"));
+    while (whole + damaged < 20 && ((err = kv_next(&c)) == SG_OK || err == SG_CORRUPT)) {
+        *(err == SG_OK ? &whole : &damaged) += 1;
+    }
+    assert_int_equal(whole, 8);
+    assert_int_equal(damaged, 2);
+    kv_cursor_release(&c);
+    kv_abort(&f->kv, txn);
+    kv_close(&f->kv);
+}
+
 /* Of a table's record, which ends with the number of its first page: 2^16 more, or less. */
 static void flip_root(char *at, const void *name)
 {
@@ -392,6 +422,8 @@ int main(void)
         cmocka_unit_test(test_what_may_be_opened),
         cmocka_unit_test_setup_teardown(test_changed_bytes_are_found, test_lmdb_make, test_lmdb_drop),
         cmocka_unit_test_setup_teardown(test_a_changed_key_is_found, test_lmdb_make, test_lmdb_drop),
+        cmocka_unit_test_setup_teardown(test_a_reader_walks_past_a_changed_key, test_lmdb_make,
+                                        test_lmdb_drop),
         cmocka_unit_test_setup_teardown(test_a_changed_key_can_be_deleted, test_lmdb_make, test_lmdb_drop),
         cmocka_unit_test_setup_teardown(test_a_table_that_begins_nowhere_is_damage, test_lmdb_make,
                                         test_lmdb_drop),

@@ -23,7 +23,7 @@ static struct span some_key(struct test_random *r, uint8_t key[40])
     return span_of(key, n);
 }
 
-static void same_answers(const struct memtable *m, const struct mem_tree *model, struct span key)
+static void same_answers(struct memtable *m, const struct mem_tree *model, struct span key)
 {
     struct span found, value;
     const struct mem_cell *cell = mem_tree_find(model, key);
@@ -59,6 +59,28 @@ static void like_the_model(void **state)
     mem_tree_release(&model);
 }
 
+/* As jobs go: back and forth between some kinds of rows, in each one near the key before, up or down. */
+static void neighbours_are_like_the_model(void **state)
+{
+    struct test_random r = {20261226};
+    struct memtable *m = memtable_new();
+    struct mem_tree model = {0};
+    uint64_t at[4] = {1u << 20, 1u << 20, 1u << 20, 1u << 20};
+    uint8_t key[17] = {0};
+    (void)state;
+    for (unsigned i = 0; i < 60000; i++) {
+        size_t kind = test_random_below(&r, 4);
+        key[8] = (uint8_t)(kind < 3 ? kind : KV_REGIONS); /* The last one shares the region of the first. */
+        at[kind] += kind % 2 == 0 ? 3 : (uint64_t)-3;
+        be64_put(key + 9, at[kind] + test_random_below(&r, 100) - 50);
+        same_answers(m, &model, span_of(key, sizeof key));
+        memtable_put(m, KV_STATE, span_of(key, sizeof key), span_of(&i, sizeof i));
+        mem_tree_put(&model, span_of(key, sizeof key), span_of(&i, sizeof i));
+    }
+    memtable_free(m);
+    mem_tree_release(&model);
+}
+
 static void all_changes_reach_the_store(void **state)
 {
     struct mem_kv *disk = mem_kv_new("test");
@@ -90,6 +112,7 @@ int main(void)
     hash_init();
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(like_the_model),
+        cmocka_unit_test(neighbours_are_like_the_model),
         cmocka_unit_test(all_changes_reach_the_store),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
