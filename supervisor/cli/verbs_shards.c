@@ -97,6 +97,11 @@ enum cli_exit cli_fetch_shards(struct cli *c, json_t **out)
     if (status == CLI_DONE) {
         status = cli_fetch(c, &ask_nodes, &nodes);
     }
+    /* With a row of each shard at hand, the others need to tell only those that they lead. */
+    if (status == CLI_DONE && r.args_count == 0 &&
+        json_array_size(json_object_get(document, "elsewhere")) == 0) {
+        cli_argument(c, &r, "led", "true");
+    }
     if (status == CLI_DONE) {
         count = nodes_ask(c, json_object_get(nodes, "nodes"), text_of(document, "answered_by"), &r, others);
         for (size_t i = 0; i < count; i++) {

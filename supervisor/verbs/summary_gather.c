@@ -5,6 +5,7 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/node/node_impl.h"
+#include "supervisor/verbs/json.h"
 #include "supervisor/verbs/summary.h"
 
 #define SUMMARY_SLOTS_A_TURN 256
@@ -40,7 +41,9 @@ static void part_read(struct work *w)
     struct rows rows;
     struct kv_txn *txn;
     bool is_metrics = p->gather->call->request.kind == REQUEST_METRICS;
-    bool only_led = is_metrics || p->gather->call->request.kind == REQUEST_LEADERS;
+    bool only_led =
+        is_metrics || p->gather->call->request.kind == REQUEST_LEADERS ||
+        (p->gather->call->request.kind == REQUEST_SHARDS_LIST && call_flag(p->gather->call, "led"));
     bool can_read = kv_begin(l->kv, false, &txn) == SG_OK;
 
     if (can_read) {

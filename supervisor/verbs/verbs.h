@@ -4,7 +4,7 @@
 
 #include "supervisor/node/call.h"
 
-/* --- verbs_node.c: any node, from what it knows itself. ------------------------- */
+/* --- verbs_node.c, verbs_list.c: any node, from what it knows itself. ----------- */
 void verb_ping(struct call *c, struct lane_slot *slot);
 void verb_status(struct call *c, struct lane_slot *slot);
 void verb_nodes_list(struct call *c, struct lane_slot *slot);

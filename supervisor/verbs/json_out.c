@@ -1,4 +1,4 @@
-#include "supervisor/input/json_out.h"
+#include "supervisor/verbs/json_out.h"
 
 #include "supervisor/verbs/view.h"
 
