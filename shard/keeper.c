@@ -34,8 +34,9 @@ struct keeper {
     uint64_t missing;
     uint64_t rekey_left;
     uint32_t keyed;
-    uint32_t newest; /* As in struct keeping, at the last look. */
-    uint64_t blamed; /* The rows were given up for this file once: they are not to blame. */
+    uint32_t newest;  /* As in struct keeping, at the last look. */
+    uint64_t cleared; /* No file up to this one is kept any more. */
+    uint64_t blamed;  /* The rows were given up for this file once: they are not to blame. */
     struct fetch fetch;
 };
 
@@ -46,6 +47,7 @@ struct keeping {
     struct keeper *keeper;
     uint64_t file;       /* 0: all are kept. */
     uint64_t removed;    /* Some files up to this one are still kept, and must not be; 0: none. */
+    uint64_t cleared;    /* As in struct keeper. */
     uint64_t missing;    /* This one included. */
     uint64_t size_bytes; /* As sealed. */
     struct bytes data;
@@ -185,7 +187,7 @@ static enum sg_err next_file(struct keeping *f, struct rows *rows)
     if (err == SG_OK) {
         err = state_counters(rows, &counters);
     }
-    if (err == SG_OK) {
+    if (err == SG_OK && counters.removed_file != f->cleared) { /* It reads a whole piece. */
         err = kept_first(rows->kv, rows->txn, rows->group, &first);
     }
     if (err == SG_OK) {
@@ -197,6 +199,7 @@ static enum sg_err next_file(struct keeping *f, struct rows *rows)
     }
     bool is_removed = first != 0 && first <= counters.removed_file && !FAULT_BUG("kept-for-ever");
     f->removed = is_removed ? counters.removed_file : 0;
+    f->cleared = is_removed ? f->cleared : counters.removed_file;
     bool is_newest = counters.key >= f->key;
     f->newest = is_newest ? counters.key : 0;
     uint64_t inbound = 0;
@@ -286,6 +289,7 @@ static void build_done(struct work *work)
         return;
     }
     k->missing = f->missing;
+    k->cleared = f->cleared;
     k->rekey_left = f->rekey_left;
     k->newest = f->newest;
     k->keyed = k->rekey_left == 0 ? f->newest : 0;
@@ -330,6 +334,7 @@ static struct keeping *keeping_new(struct keeper *k)
 {
     struct keeping *f = mem_zalloc(1, sizeof(*f));
     f->keeper = k;
+    f->cleared = k->cleared;
     f->work.run = build_run;
     f->work.done = build_done;
     f->job.run = write_run;

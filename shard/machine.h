@@ -39,6 +39,7 @@ struct rows {
     struct digester *digester; /* NULL in a query: writing is not allowed then. */
     bool is_summed;  /* It takes a row's hash for the row: the group is of a level that has the set hash. */
     bool is_unasked; /* Nobody waits for the result of apply: it may be left empty. */
+    bool is_bulk;    /* Set by apply: the command is one of thousands, of work that no client waits for. */
     uint64_t set;    /* The set hash; the owner's to begin with, carried on by each write. */
     /* Unless NULL each write appends how it changed the set hash: delta(8), size of the
      * key(2), key. */

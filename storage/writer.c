@@ -214,6 +214,7 @@ static void start_commit(struct writer *w)
 {
     loop_cancel(w->loop, &w->late);
     w->open_is_wanted = false;
+    w->open_has_bulk = false;
     w->must_commit = w->must_commit && w->waiting.count > 0;
     if (over_kv_has_misplaced(&w->view)) {
         /* Only the walk that meets such a record can remove it: the open jobs run once more, in the store itself. */
@@ -308,6 +309,12 @@ static void store_done(struct work *work)
     tell_ran(w);
     for (const struct writer_job *job = w->batch.head; job != NULL; job = job->next) {
         w->taken = job->is_kept ? job->number : w->taken;
+        /* The journal's flush waits for all that the disk was given before: 25 ms behind a commit of 16 MiB. Bulk work
+         * writes each page once however it is cut, so it is cut small. */
+        if (job->is_bulk && !w->open_has_bulk && !w->is_direct) {
+            w->open_has_bulk = true;
+            loop_after(w->loop, &w->late, WRITER_LATE_BULK_MS);
+        }
     }
     w->told_at_once = WRITER_DONE_JOBS + w->batch.count; /* So they go faster than they come. */
     queue_move(&w->open, &w->batch);

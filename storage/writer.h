@@ -63,8 +63,10 @@ struct writer_job {
     void (*kept)(struct writer_job *job);
     /* On the loop, after the commit, while no job runs; later jobs may have run. The memory is the caller's again. */
     void (*done)(struct writer_job *job, enum sg_err err);
-    size_t size_bytes;       /* About what it writes; for the limits. */
-    bool lazy;               /* Its flush may wait for others. */
+    size_t size_bytes; /* About what it writes; for the limits. */
+    bool lazy;         /* Its flush may wait for others. */
+    bool
+        is_bulk; /* run() may set it: thousands of such jobs follow, whose changes are committed in small portions. */
     bool told;               /* The writer's: ran() was called. */
     bool is_kept;            /* The writer's: the journal has it. */
     uint64_t number;         /* The writer's: of its last record; 0: it has none. */

@@ -71,10 +71,11 @@ struct writer {
         must_commit; /* All that has come to `waiting`: it has waited long enough, or somebody waits for it. */
     bool open_is_wanted; /* The same of what has run. */
     bool is_failed, failure_is_told;
-    struct task start; /* Armed: something is due. */
-    struct task late;  /* Armed: what is not committed then must be. */
-    struct task early; /* Posted by the worker before it commits by itself: tell what ran. */
-    struct task again; /* Armed: the store had no reader free. */
+    struct task start;  /* Armed: something is due. */
+    bool open_has_bulk; /* So late is armed for an early time. */
+    struct task late;   /* Armed: what is not committed then must be. */
+    struct task early;  /* Posted by the worker before it commits by itself: tell what ran. */
+    struct task again;  /* Armed: the store had no reader free. */
     struct writer_stats stats;
     struct meter jobs, commits; /* The workers' to write. */
 };

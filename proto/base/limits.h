@@ -11,7 +11,7 @@
 #define READ_WORKERS 4        /* Reads of rows at once on one lane: pages of answers, slices of snapshots. */
 #define FILE_WORKERS 4        /* Files that are built or read whole at once on one lane. */
 #define OPENINGS_MAX 2        /* Of these, for reading the logs of shards that are opened. */
-#define OPENING_SHARDS_MAX 16 /* Read by one of them in one go, */
+#define OPENING_SHARDS_MAX 96 /* Read by one of them in one go, */
 #define OPENING_SHARDS_PER 64 /* one more for so many shards of the lane. */
 #define SPREAD_PIECES_A_COMMIT \
     64                     /* Slices of replicas that go to other lanes when a node starts with more. */
@@ -65,6 +65,7 @@
 #define INDEX_AHEAD_MAX (1ull << 48)
 #define ELECTION_TIMEOUT_MS 1200
 #define HEARTBEAT_MS 200
+#define PATIENCE_US 400        /* For each shard of a lane: so much longer their first elections may take. */
 #define SLEEP_MAX_MS 120000ull /* A group that sleeps has a heartbeat after this time all the same; */
 #define SLEEP_ENDS_MAX 64      /* so many of a lane at a time. */
 #define SLEEP_SWEEP_GROUPS 128 /* Asked in one turn whether they may sleep on. */
@@ -165,6 +166,7 @@
 #define WRITER_LATE_MS 100ll
 #define WRITER_LATE_FACTOR 20
 #define WRITER_LATE_MAX_MS 1000
+#define WRITER_LATE_BULK_MS 40
 #define MEMTABLE_MAX_BYTES (32u << 20)
 #define JOURNAL_SEGMENT_BYTES (4u << 20)
 #define JOURNAL_SEGMENTS_MAX 16               /* Of a lane. */
@@ -424,8 +426,8 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define RETENTION_LOOKS_A_DAY 24          /* For what may go, */
 #define RETENTION_LOOK_MIN_MS 1000        /* also where tests have short days; */
 #define EXPIRE_ROWS 500                   /* so many rows go by one command at most, */
-#define EXPIRE_ROWS_USUAL 100             /* usually: each costs its commit two scattered pages, */
-#define EXPIRE_EVERY_MS 20                /* and so often, while there are more. */
+#define EXPIRE_ROWS_USUAL 50              /* usually: each costs its commit two scattered pages, */
+#define EXPIRE_EVERY_MS 25                /* and so often, while there are more. */
 #define ARCHIVES_MAX 1000                 /* Exports in one directory. */
 #define EXPORT_FILES 1000       /* Of a routing number, that one archive has; with their payments. */
 #define EXPORT_ROWS 100000      /* The same of what came back. */
@@ -572,9 +574,9 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define INBOUND_GIVE_UP_MS 3600000           /* And one of which only a part came. */
 #define INBOUND_NAME_SIZE_MAX 191            /* Of a file at the bank. */
 #define RETURNS_ITEMS 500                    /* Entries of such a file, applied by one command, at most; */
-#define RETURNS_ITEMS_USUAL 128              /* so many hold the writer for a millisecond or two, */
-#define RETURNS_EVERY_MS 4                   /* so often, while there are more; */
-#define RETURNS_AT_ONCE 4                    /* so many such commands are under way. */
+#define RETURNS_ITEMS_USUAL 84               /* so many hold the writer for a millisecond, */
+#define RETURNS_EVERY_MS 3                   /* so often, while there are more; */
+#define RETURNS_AT_ONCE 8                    /* so many such commands are under way. */
 #define REQUEUE_MEMBERS 300                  /* Payments of a rejected file, put back by one command; */
 #define REQUEUE_ENTRIES 200                  /* so many can be named, when it is not all of them. */
 #define LINKS_MAX 100                        /* Files that are told beside one, whose payments they have. */

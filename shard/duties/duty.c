@@ -283,7 +283,7 @@ static void call_refuse(struct duty_call *c)
     loop_after(c->env->loop, &c->refused, 0);
 }
 
-void duty_propose(struct duty_env *e, struct command *command, duty_done done, void *owner)
+static void propose(struct duty_env *e, struct command *command, bool is_early, duty_done done, void *owner)
 {
     if (command->time_ms == 0) {
         command->time_ms = duty_stamp_ms(e);
@@ -294,11 +294,21 @@ void duty_propose(struct duty_env *e, struct command *command, duty_done done, v
     command->node = span_str(e->node_name);
     struct bytes encoded = BYTES_NONE;
     command_encode(command, &encoded);
-    struct duty_call *c = call_begin(e, span_bytes(&encoded), false, done, owner);
+    struct duty_call *c = call_begin(e, span_bytes(&encoded), is_early, done, owner);
     if (c->err != SG_OK) {
         call_refuse(c);
     }
     bytes_release(&encoded);
+}
+
+void duty_propose(struct duty_env *e, struct command *command, duty_done done, void *owner)
+{
+    propose(e, command, false, done, owner);
+}
+
+void duty_propose_early(struct duty_env *e, struct command *command, duty_done done, void *owner)
+{
+    propose(e, command, true, done, owner);
 }
 
 bool duty_propose_encoded(struct duty_env *e, struct span command, bool is_early, duty_done done, void *owner)

@@ -179,6 +179,9 @@ typedef void (*duty_done)(void *owner, enum sg_err err, const struct command_res
  * force (unless c->level is set) and this node's name. done comes later, never from within. owner must live as long as
  * the term in which it is proposed. */
 void duty_propose(struct duty_env *e, struct command *c, duty_done done, void *owner);
+/* The same, but done comes as soon as c is applied: the store makes no commit for it, and rows that are read may not show
+ * it yet. */
+void duty_propose_early(struct duty_env *e, struct command *c, duty_done done, void *owner);
 /* The same of a command that was encoded elsewhere, with its time, level and node. is_early: done comes as soon as it
  * is applied, while rows that are read may not show it yet. false: there is too much under way; it was not taken, and
  * done does not come. */

@@ -11,11 +11,11 @@
 struct returns {
     struct duty_env *env;
     struct task timer;
-    bool is_reading;          /* A look elsewhere is under way. */
-    bool again;               /* Meanwhile something came that it may not see. */
-    uint32_t commands_count;  /* Under way. */
-    struct returns_made made; /* The last one of them. */
-    bool is_file_over;        /* That was the last one of its file, */
+    bool is_reading;                /* A look elsewhere is under way. */
+    bool again;                     /* Meanwhile something came that it may not see. */
+    uint32_t commands_count;        /* Under way. */
+    struct returns_reading reading; /* Up to the last one of them. */
+    bool is_file_over;              /* That was the last one of its file, */
     const char *lost; /* or one of them was lost, and why: none follows before all have come to their end. */
     uint32_t tries;
 };

@@ -119,8 +119,8 @@ static enum sg_err read_applied(struct apply_job *job, struct rows *rows, struct
 }
 
 /* The first entry, and as many more as a job's size and time allow: how large one is that
- * must be read, and how much it asks for, is known only here. Where a job ends means
- * nothing to the rows. */
+ * must be read, and how much it asks for, is known only here. A job ends behind bulk work, as other
+ * groups' payments wait for the writer. Where a job ends means nothing to the rows. */
 static enum sg_err apply_all(struct apply_job *job, struct rows *rows)
 {
     struct loop *loop = job->base.g->o.loop;
@@ -135,7 +135,8 @@ static enum sg_err apply_all(struct apply_job *job, struct rows *rows)
         err = take_entry(job, rows, job->ran_count, &e);
         size += err == SG_OK ? e.data.n : 0;
         if (err == SG_OK && job->ran_count > 0 && !is_told &&
-            (size > APPLY_SIZE_MAX_BYTES || loop_stamp(loop).cpu_us - begun_us > APPLY_CPU_US)) {
+            (rows->is_bulk || size > APPLY_SIZE_MAX_BYTES ||
+             loop_stamp(loop).cpu_us - begun_us > APPLY_CPU_US)) {
             break;
         }
         if (err == SG_OK) {
@@ -165,6 +166,7 @@ static enum sg_err apply_run(struct writer_job *writer_job, struct kv *kv, struc
     rows.is_unasked = !job->wants_results;
     rows.changes = job->wants_changes ? &job->changes : NULL;
     enum sg_err err = apply_all(job, &rows);
+    writer_job->is_bulk = rows.is_bulk;
     rows_release(&rows);
     FAULT_POINT("engine.after-apply");
     return group_job_result(&job->base, err);
@@ -231,6 +233,7 @@ static void apply_ran(struct writer_job *writer_job)
         return;
     }
     g->ran = job->first + job->ran_count - 1;
+    g->apply_ms = job->ran_count < job->items_count ? 0 : g->apply_ms; /* The rest has waited already. */
     for (size_t i = 0; i < job->ran_count; i++) {
         compare_note(g, job->first + i, job->items[i].state);
     }

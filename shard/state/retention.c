@@ -103,15 +103,15 @@ static enum sg_err next_file(struct rows *r, const struct counters_row *c, const
     return err;
 }
 
-/* The oldest event, if it is old enough and tells of nothing that is there: from the SEAL of the
+/* The oldest event behind that cursor, if it is old enough and tells of nothing that is there: from the SEAL of the
  * oldest file on they stay. SG_NOTFOUND: none may go. */
 static enum sg_err next_event(struct rows *r, const struct file_row *oldest, int64_t before_ms,
-                              uint64_t up_to, struct arena *arena, struct event_row *out)
+                              uint64_t after, uint64_t up_to, struct arena *arena, struct event_row *out)
 {
     struct store_walk walk;
     struct span value;
     uint64_t cursor = 0;
-    store_walk(&walk, r, TABLE_EVENTS, 0);
+    store_walk(&walk, r, TABLE_EVENTS, after);
     enum sg_err err = store_walk_next(&walk, &cursor, &value);
     err = err == SG_OK ? store_event_of(r, cursor, arena_dup(arena, value), arena, out) : err;
     store_walk_release(&walk);
@@ -171,7 +171,7 @@ enum sg_err state_has_expired(struct rows *r, const struct settings *s, int64_t 
         *any = last != 0;
     }
     if (err == SG_OK && !*any) {
-        err = next_event(r, &oldest, before_ms, may_go(&c, s).event, &arena, &event);
+        err = next_event(r, &oldest, before_ms, 0, may_go(&c, s).event, &arena, &event);
         *any = err == SG_OK;
         err = err == SG_NOTFOUND ? SG_OK : err;
     }
@@ -345,7 +345,10 @@ static enum sg_err remove_events(struct expiry *x, const struct file_row *oldest
     struct event_row event;
     uint64_t up_to = may_go(&x->a->counters, x->settings).event;
     enum sg_err err = SG_OK;
-    while (x->left > 0 && (err = next_event(r, oldest, x->before_ms, up_to, &scratch, &event)) == SG_OK) {
+    uint64_t after = 0; /* A walk from the first one would pass the tombstones of all that have just gone. */
+    while (x->left > 0 &&
+           (err = next_event(r, oldest, x->before_ms, after, up_to, &scratch, &event)) == SG_OK) {
+        after = event.cursor;
         if (span_is(event.kind, "transfer.cancelled") || span_is(event.kind, "transfer.refused")) {
             err = remove_cancelled(x, event.subject, &scratch);
         }

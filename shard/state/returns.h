@@ -13,14 +13,25 @@
 
 /* --- For the leader ------------------------------------------------------------------------------- */
 
-/* The next items of the oldest inbound file that is not read to its end: c is filled, what it points to lies in the
- * arena. before: the last command that was made of this file, if that is not applied yet: its end is where this one
- * begins; NULL: as the rows say. SG_NOTFOUND: all are read. SG_NOKEY: r->keys can't read them. */
-struct returns_made {
-    uint64_t inbound;
-    struct inbound_place upto;
+enum { RETURNS_FILE_HEADER, RETURNS_BATCH_HEADER, RETURNS_ENTRIES, RETURNS_PIECES };
+
+/* How far a leader has read. All zeros: as the rows say. */
+struct returns_reading {
+    uint64_t inbound;          /* The last command that was made: of this file, */
+    struct inbound_place upto; /* up to here. Rows may not show that command yet. */
+    struct sha256 sha256;      /* Of the file that these pieces are of. */
+    struct returns_piece {     /* Decrypted once for the many commands that begin in it. */
+        uint64_t from;
+        struct bytes data;
+    } pieces[RETURNS_PIECES];
 };
-MUST_USE enum sg_err state_returns_next(struct rows *r, const struct returns_made *before, struct arena *a,
+
+/* All zeros afterwards. */
+void returns_reading_release(struct returns_reading *reading);
+
+/* The next items of the oldest inbound file that is not read to its end: c is filled, what it points to lies in the
+ * arena, and reading stands behind it. SG_NOTFOUND: all are read. SG_NOKEY: r->keys can't read them. */
+MUST_USE enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, struct arena *a,
                                         struct command *c);
 
 /* --- Questions -------------------------------------------------------------------------------------- */

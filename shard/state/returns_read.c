@@ -179,6 +179,7 @@ static enum sg_err find_payment(struct tracer *t, const struct ach_item *item, s
 
 struct returns_read {
     struct tracer tracer;
+    struct returns_piece *pieces;
     struct arena *arena; /* Of the command. */
     struct command *command;
     uint64_t odfi; /* Of this shard. */
@@ -228,25 +229,51 @@ static enum sg_err take_item(struct returns_read *read, const struct ach_item *i
 
 /* --- The next ones ---------------------------------------------------------------------------------------- */
 
-/* Up to size bytes of the file from one place on. */
-static enum sg_err read_front(struct rows *r, const struct inbound_row *f, uint64_t from, struct bytes *out)
+void returns_reading_release(struct returns_reading *reading)
 {
+    for (size_t i = 0; i < RETURNS_PIECES; i++) {
+        bytes_release(&reading->pieces[i].data);
+    }
+    *reading = (struct returns_reading){.inbound = 0};
+}
+
+/* The file from one place on, up to the end of that piece; nothing behind the file's end. Valid until p is used again. */
+static enum sg_err rest_of_piece(struct rows *r, const struct inbound_row *f, uint64_t from,
+                                 struct returns_piece *p, struct span *out)
+{
+    size_t skip = (size_t)(from % INBOUND_PIECE_BYTES);
     enum sg_err err = SG_OK;
-    size_t before = 0;
-    bytes_clear(out);
-    do {
-        before = out->n;
-        err = state_inbound_read(r, f, from + out->n, out);
-    } while (err == SG_OK && out->n > before && out->n < ACH_INBOUND_FRONT_BYTES);
+    if (p->data.n == 0 || p->from != from - skip) {
+        bytes_clear(&p->data);
+        p->from = from - skip;
+        err = state_inbound_read(r, f, p->from, &p->data);
+        p->data.n = err == SG_OK ? p->data.n : 0;
+    }
+    *out = skip < p->data.n ? span_of(p->data.p + skip, p->data.n - skip) : SPAN_NONE;
     return err;
 }
 
-static enum sg_err resume(struct rows *r, const struct inbound_row *f, struct ach_inbound *reader)
+/* A header, and enough behind it. */
+static enum sg_err read_front(struct rows *r, const struct inbound_row *f, uint64_t from,
+                              struct returns_piece *p, struct bytes *out)
 {
+    enum sg_err err = SG_OK;
+    struct span rest;
+    do {
+        size_t wanted = ACH_INBOUND_FRONT_BYTES - out->n;
+        err = rest_of_piece(r, f, from + out->n, p, &rest);
+        bytes_append(out, rest.p, rest.n < wanted ? rest.n : wanted);
+    } while (err == SG_OK && rest.n > 0 && out->n < ACH_INBOUND_FRONT_BYTES);
+    return err;
+}
+
+static enum sg_err resume(struct returns_read *read, const struct inbound_row *f, struct ach_inbound *reader)
+{
+    struct rows *r = read->tracer.rows;
     struct bytes front = BYTES_NONE;
     struct bytes batch = BYTES_NONE;
-    enum sg_err err = read_front(r, f, 0, &front);
-    err = err == SG_OK ? read_front(r, f, f->read.batch, &batch) : err;
+    enum sg_err err = read_front(r, f, 0, &read->pieces[RETURNS_FILE_HEADER], &front);
+    err = err == SG_OK ? read_front(r, f, f->read.batch, &read->pieces[RETURNS_BATCH_HEADER], &batch) : err;
     if (err == SG_OK) {
         ach_inbound_resume(reader, &f->read, span_bytes(&front), span_bytes(&batch));
     }
@@ -264,16 +291,14 @@ static enum sg_err read_items(struct returns_read *read, const struct inbound_ro
 {
     struct rows *r = read->tracer.rows;
     struct command *c = read->command;
-    struct bytes piece = BYTES_NONE;
     struct ach_item item;
     uint64_t at = f->read.offset;
     bool has_enough = false;
     enum sg_err err = SG_OK;
     while (err == SG_OK && !has_enough && !c->returns.is_last) {
-        bytes_clear(&piece);
-        err = state_inbound_read(r, f, at, &piece);
-        at += piece.n;
-        struct span data = span_bytes(&piece);
+        struct span data;
+        err = rest_of_piece(r, f, at, &read->pieces[RETURNS_ENTRIES], &data);
+        at += data.n;
         bool is_end = at >= f->size_bytes;
         while (err == SG_OK && !has_enough && ach_inbound_next(reader, &data, is_end, &item)) {
             err = take_item(read, &item);
@@ -284,12 +309,11 @@ static enum sg_err read_items(struct returns_read *read, const struct inbound_ro
         has_enough = has_enough || (at - f->read.offset >= RETURNS_LOOK_BYTES &&
                                     ach_inbound_place(reader).line > f->read.line);
     }
-    bytes_release(&piece);
     c->returns.upto = ach_inbound_place(reader);
     return err;
 }
 
-enum sg_err state_returns_next(struct rows *r, const struct returns_made *before, struct arena *a,
+enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, struct arena *a,
                                struct command *c)
 {
     struct inbound_row f;
@@ -302,23 +326,28 @@ enum sg_err state_returns_next(struct rows *r, const struct returns_made *before
     if (err != SG_OK) {
         return err;
     }
-    if (before != NULL && before->inbound == f.number && before->upto.offset > f.read.offset) {
-        f.read = before->upto;
+    if (reading->inbound != f.number || memcmp(&reading->sha256, &f.sha256, sizeof f.sha256) != 0) {
+        returns_reading_release(reading);
+    } else if (reading->upto.offset > f.read.offset) {
+        f.read = reading->upto;
     }
-    struct returns_read read = {.tracer.rows = r, .arena = a, .command = c, .odfi = match_odfi(&s.shard)};
+    struct returns_read read = {
+        .tracer.rows = r, .pieces = reading->pieces, .arena = a, .command = c, .odfi = match_odfi(&s.shard)};
     c->returns.inbound = f.number;
     c->returns.from = f.read.offset;
     c->returns.items = arena_array(a, RETURNS_ITEMS, sizeof *c->returns.items);
     err = answer_read(r, &s, &f, a, c, &is_text);
-    if (err == SG_OK && is_text) {
-        return SG_OK;
+    if (err == SG_OK && !is_text) {
+        err = resume(&read, &f, &reader);
+        err = err == SG_OK ? read_items(&read, &f, &reader) : err;
     }
-    err = err == SG_OK ? resume(r, &f, &reader) : err;
-    err = err == SG_OK ? read_items(&read, &f, &reader) : err;
     tracer_release(&read.tracer);
     if (err == SG_NOTFOUND && c->returns.items_count + c->returns.incoming_count == 0) {
         c->returns.upto = f.read;
         c->returns.failed = span_str("its bytes are gone: bring the file again");
     }
+    reading->inbound = f.number;
+    reading->sha256 = f.sha256;
+    reading->upto = c->returns.upto;
     return err == SG_NOTFOUND ? SG_OK : err;
 }

@@ -73,7 +73,9 @@ void at_bank_read(struct state_rig *rig, struct arena *a)
     enum sg_err err = SG_OK;
     while (err == SG_OK) {
         state_rig_read(rig, &rows);
-        err = state_returns_next(&rows, NULL, a, &c);
+        struct returns_reading reading = {.inbound = 0};
+        err = state_returns_next(&rows, &reading, a, &c);
+        returns_reading_release(&reading);
         state_rig_read_end(&rows);
         if (err == SG_OK) {
             (void)at_bank_apply(rig, &c);

@@ -116,11 +116,31 @@ static void test_each_item_once_whoever_leads(void **state)
     }
 }
 
+static enum sg_err refuse_some(struct world *w)
+{
+    static unsigned asked_count;
+    (void)w;
+    return ++asked_count % 7 == 0 ? SG_BUSY : SG_OK;
+}
+
+/* The leader has read on behind a command that the log had no room for. */
+static void test_each_item_once_when_commands_are_lost(void **state)
+{
+    (void)state;
+    struct world *w = answered(MANY);
+    w->on_propose = refuse_some;
+    duty_wake(&w->current->duties.env, DUTY_RETURNS);
+    world_run(w, 60 * SECOND_MS);
+    must_have_read_all(w);
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_read_to_the_end),
         cmocka_unit_test(test_each_item_once_whoever_leads),
+        cmocka_unit_test(test_each_item_once_when_commands_are_lost),
     };
     logger_set_level(LOG_ERROR);
     return cmocka_run_group_tests(tests, NULL, NULL);

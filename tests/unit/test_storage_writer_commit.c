@@ -30,7 +30,7 @@ struct count {
     uint64_t found;
     size_t more_bytes;
     enum sg_err answer;
-    bool has_run, is_done;
+    bool is_bulk, has_run, is_done;
 };
 
 static uint64_t counter(struct kv *kv, struct kv_txn *txn)
@@ -46,6 +46,7 @@ static enum sg_err count_run(struct writer_job *job, struct kv *kv, struct kv_tx
     struct count *c = CONTAINER_OF(job, struct count, job);
     uint8_t *value = mem_zalloc(1, 8 + c->more_bytes);
     c->found = counter(kv, txn);
+    job->is_bulk = c->is_bulk;
     be64_put(value, c->found + 1);
     CHECK(kv_put(kv, txn, KV_STATE, span_str("counter"), span_of(value, 8)) == SG_OK);
     CHECK(kv_put(kv, txn, KV_LOG, span_of(value, 8), span_of(value, c->more_bytes)) == SG_OK);
@@ -223,6 +224,26 @@ static void a_slow_commit_makes_the_next_one_later(void **state)
     assert_true(c.is_done);
 }
 
+/* Counted from its first job, though more follow; and what comes behind that commit has its usual time. */
+static void bulk_work_is_committed_in_small_portions(void **state)
+{
+    struct fixture *f = *state;
+    for (unsigned round = 0; round < 2; round++) {
+        struct count a = {.is_bulk = true}, b = {.is_bulk = true}, c = {0};
+        submit(f, &a, true);
+        test_loop_advance(f->t, WRITER_LATE_BULK_MS - 1);
+        submit(f, &b, true);
+        assert_false(a.is_done);
+        test_loop_advance(f->t, 1);
+        assert_true(a.is_done && b.is_done);
+        submit(f, &c, true);
+        test_loop_advance(f->t, WRITER_LATE_MS - 1);
+        assert_false(c.is_done);
+        test_loop_advance(f->t, 1);
+        assert_true(c.is_done);
+    }
+}
+
 static void jobs_wait_for_a_reader(void **state)
 {
     struct fixture *f = *state;
@@ -299,6 +320,7 @@ int main(void)
         TEST(damage_takes_back_its_own_job_alone),
         TEST(no_job_runs_while_two_memtables_are_full),
         TEST(a_slow_commit_makes_the_next_one_later),
+        TEST(bulk_work_is_committed_in_small_portions),
         TEST(jobs_wait_for_a_reader),
         TEST(a_failed_commit_is_final),
         TEST(a_record_with_a_rotten_key_is_removed_in_the_store_itself),
