@@ -39,6 +39,10 @@ struct group_options {
     size_t install_slice_rows; /* Of a writer's job; 0: INSTALL_SLICE_ROWS, the most. */
     unsigned election_timeout_ms;
     unsigned heartbeat_ms;
+    /* As long as it may take until all groups that open with this one have their leaders. So long a replica lets another one
+     * stand first: the one that led last, or that is told to (group_stand()). A leader waits as long for the answer to
+     * a heartbeat before it sends the next one, and half an election timeout at most. */
+    uint32_t patience_ms;
     uint64_t scrub_every_ms;            /* All rows are counted about so often; 0: SCRUB_EVERY_MS. */
     const char *spool_dir;              /* For large snapshots; NULL: memory only. */
     _Atomic uint32_t *snapshot_senders; /* Running on this node, of all lanes; <= SNAPSHOT_SENDERS_MAX. */

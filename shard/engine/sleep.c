@@ -231,6 +231,28 @@ static bool is_absent(const struct group *g, uint64_t node)
     return (g->o.dormitory->present & bit_of(node)) == 0;
 }
 
+bool sleep_are_voters_linked(const struct group *g)
+{
+    const struct raft_configuration *conf = &g->raft.configuration;
+    uint32_t voters = 0;
+    for (unsigned i = 0; i < conf->n; i++) {
+        voters |= conf->servers[i].role == RAFT_VOTER ? bit_of(conf->servers[i].id) : 0;
+    }
+    return g->o.dormitory != NULL && (voters & ~(g->o.dormitory->linked | bit_of(g->o.node))) == 0;
+}
+
+bool sleep_awaits_answer(const struct group *g, uint64_t since_ms)
+{
+    for (size_t i = 0; g->o.dormitory != NULL && i < g->peers_count; i++) {
+        const struct peer *p = &g->peers[i];
+        bool owes = p->heard_ms < since_ms || (g->sleep.is_ordering && p->beat.epoch == 0);
+        if (owes && peer_is_heard(g, p) && !is_absent(g, p->node)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Of a leader: is every other replica level, or on a node that is not heard, and are the level ones a majority with it?
  * agreed: each of those must have agreed to sleep, too, under a beat that is still heard. */
 static bool are_level(struct group *g, bool agreed)

@@ -1,5 +1,6 @@
 #include "shard/engine/engine.h"
 #include "shard/engine/guards.h"
+#include "shard/engine/trail.h"
 
 uint64_t timer_clock_ms(struct group *g)
 {
@@ -42,8 +43,18 @@ static void hasten_candidate(struct group *g)
     uint64_t pause = g->hurry_pause_ms;
     if (!g->raft.candidate_state.in_pre_vote) {
         pause += (g->raft.candidate_state.randomized_election_timeout - g->raft.election_timeout) / 6;
+        pause += g->patient_until_ms != 0 ? g->o.patience_ms : 0; /* Votes queue, and a rival is rare. */
     }
     hasten(g, g->last_timeout_ms + pause);
+}
+
+/* Of thousands of groups that open together, each would have three candidates, whose messages queue for longer than
+ * their pauses last: more terms, and more messages. So the replica that led last stands first, and the others wait for
+ * it as long as the node of each voter is there. */
+static bool is_patient(const struct group *g, uint64_t now)
+{
+    return now < g->patient_until_ms && g->raft.state == RAFT_FOLLOWER && !g->stands_first &&
+           sleep_are_voters_linked(g);
 }
 
 static uint64_t due_ms(struct group *g, uint64_t now)
@@ -51,7 +62,15 @@ static uint64_t due_ms(struct group *g, uint64_t now)
     if (g->raft.state == RAFT_CANDIDATE && is_hurried(g, now)) {
         hasten_candidate(g);
     }
-    return guard_g10_earliest(&g->raft, g->last_timeout_ms, wanted_ms(g));
+    uint64_t due = guard_g10_earliest(&g->raft, g->last_timeout_ms, wanted_ms(g));
+    if (due <= now && g->raft.state == RAFT_LEADER && sleep_awaits_answer(g, g->last_timeout_ms)) {
+        /* On a crowded lane an answer may queue for longer than a heartbeat's time. Another heartbeat would void the order
+         * to sleep that went with the last one, and groups that never sleep keep the lane crowded for ever. */
+        uint64_t most_ms = g->o.election_timeout_ms / 2;
+        uint64_t until_ms = g->last_timeout_ms + (g->o.patience_ms < most_ms ? g->o.patience_ms : most_ms);
+        return until_ms > due ? until_ms : due;
+    }
+    return due <= now && is_patient(g, now) ? g->patient_until_ms : due;
 }
 
 /* Lazily: a timer that rings too early looks again. */
@@ -90,7 +109,7 @@ bool timer_is_due(struct group *g, bool stored)
     bool must_wait = is_hurried(g, now) && must_wait_for_writes(g);
     /* What it waited for is there, however little time has passed since it was due. */
     if (stored && !must_wait && !salvage_is_mute(g) && is_hurried(g, now) && g->raft.state == RAFT_FOLLOWER &&
-        role_leader(g) == 0 && wanted_ms(g) <= now) {
+        role_leader(g) == 0 && wanted_ms(g) <= now && !is_patient(g, now)) {
         g->last_timeout_ms = now;
         return true;
     }
@@ -125,8 +144,14 @@ void timer_run(struct task *task)
 void timer_open(struct group *g)
 {
     uint64_t now = loop_now_ms(g->o.loop);
-    hurry(g, now, g->o.heartbeat_ms);
-    hasten(g, now + g->o.heartbeat_ms + loop_random(g->o.loop) % (2ull * g->o.heartbeat_ms));
+    bool has_stood = g->raft.voted_for == g->o.node;
+    bool has_led = has_stood && trail_term(&g->raft, g->last_index) == g->raft.current_term;
+    uint64_t spread_ms = (has_led ? 1ull : 4ull) * g->o.heartbeat_ms / 2;
+    uint64_t stands_ms = now + g->o.heartbeat_ms + loop_random(g->o.loop) % (spread_ms + 1);
+    /* Nodes that stop together leave heirs that stood and never led: each comes second, as its leader may not know of it. */
+    g->patient_until_ms = stands_ms + (has_led ? 0 : has_stood ? g->o.patience_ms / 3 : g->o.patience_ms);
+    hurry(g, now + g->o.patience_ms, g->o.heartbeat_ms);
+    hasten(g, stands_ms);
     group_later(g);
 }
 
@@ -146,7 +171,8 @@ void group_stand(struct group *g)
         return;
     }
     uint64_t now = loop_now_ms(g->o.loop);
-    hurry(g, now, g->o.heartbeat_ms / 5);
+    g->stands_first = true;
+    hurry(g, now + g->o.patience_ms, g->o.heartbeat_ms / (g->o.patience_ms > g->o.heartbeat_ms ? 1 : 5));
     hasten(g, now);
     group_later(g);
 }
@@ -161,6 +187,7 @@ void group_peer_lost(struct group *g, uint64_t node, bool likeliest)
     uint64_t now = loop_now_ms(g->o.loop);
     sleep_step(g, &(struct raft_event){.type = RAFT_TIMEOUT});
     forget_leader(g);
+    g->patient_until_ms = 0;
     g->lost_ms = now;
     g->lost_node = node;
     g->lost_likeliest = likeliest;

@@ -72,6 +72,7 @@ static void follow_role(struct group *g, unsigned state, const struct role *befo
     if (role_leader(g) != 0) {
         g->lost_ms = 0;
         g->hurry_until_ms = 0;
+        g->patient_until_ms = 0;
     } else if (before->leader != 0 && g->lost_ms == 0) {
         g->lost_ms = now_ms;
     }

@@ -138,6 +138,7 @@ struct lane_slot *lane_slot_add(struct lane *l, uint64_t group)
 struct group_options lane_group_options(struct lane *l, uint64_t group)
 {
     const struct node_options *o = l->options;
+    uint32_t patience_us = o->patience_us != 0 ? o->patience_us : PATIENCE_US;
     return (struct group_options){
         .id = group,
         .node = l->self->id,
@@ -153,6 +154,7 @@ struct group_options lane_group_options(struct lane *l, uint64_t group)
         .send_turn_bytes = o->send_turn_bytes,
         .install_slice_rows = o->install_slice_rows,
         .election_timeout_ms = o->election_timeout_ms,
+        .patience_ms = group < LANE_GUESTS ? 0 : (uint32_t)(l->slots_count * patience_us / 1000),
         .heartbeat_ms = o->heartbeat_ms,
         .spool_dir = o->spool_dir,
         .snapshot_senders = l->snapshot_senders,

@@ -78,6 +78,7 @@ struct node_options {
     uint64_t scrub_every_ms;        /* 0: SCRUB_EVERY_MS. */
     unsigned inflight_entries;      /* 0: INFLIGHT_ENTRIES_MAX. */
     size_t snapshot_chunk_bytes;    /* 0: SNAPSHOT_CHUNK_BYTES. */
+    uint32_t patience_us;           /* 0: PATIENCE_US. */
     size_t send_turn_bytes;         /* 0: SEND_TURN_BYTES. */
     size_t install_slice_rows;      /* 0: INSTALL_SLICE_ROWS. */
     size_t journal_segment_bytes;   /* 0: JOURNAL_SEGMENT_BYTES. */

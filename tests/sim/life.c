@@ -153,6 +153,7 @@ void host_start(struct sim_host *h)
                               .inflight_entries = s->plan.inflight,
                               .snapshot_chunk_bytes = s->plan.chunk_bytes,
                               .send_turn_bytes = s->plan.send_bytes,
+                              .patience_us = s->plan.patience_ms * 1000,
                               .journal_segment_bytes = JOURNAL_SEGMENT_SMALL,
                               .install_slice_rows = s->plan.slice_rows,
                               .seal_step_members = s->plan.step_members,

@@ -96,6 +96,7 @@ static const struct key keys[] = {
     KEY(chunk_bytes, KEY_UNSIGNED),
     KEY(slice_rows, KEY_UNSIGNED),
     KEY(send_bytes, KEY_UNSIGNED),
+    KEY(patience_ms, KEY_UNSIGNED),
     KEY(step_members, KEY_UNSIGNED),
     KEY(move_every_ms, KEY_U64),
     KEY(voters_min, KEY_UNSIGNED),
@@ -456,6 +457,7 @@ void plan_draw(struct sim_plan *p, uint64_t seed)
     p->steer_every_ms = sometimes(&d, 15, between(&d, 1000, 10000));
     draw_company(p, seed);
     p->journal = sometimes(&d, 60, 1) != 0;
+    p->patience_ms = (unsigned)sometimes(&d, 30, between(&d, 1, 300));
     draw_inbound(p, seed);
     draw_own_lanes(p, seed);
     reconcile(p);
@@ -467,10 +469,8 @@ static bool key_set(struct sim_plan *p, const struct key *k, const char *text)
 {
     char *end;
     unsigned char *at = (unsigned char *)p + k->offset;
-    long long value;
-
     errno = 0;
-    value = strtoll(text, &end, 10);
+    long long value = strtoll(text, &end, 10);
     if (errno != 0 || end == text || *end != '\0') {
         return false;
     }
@@ -509,7 +509,7 @@ static void faults_clear(struct sim_plan *p)
         "bank_min_us",    "bank_max_us",    "take_us",         "down_ms",         "pause_ms",
         "partition_ms",   "apply_every_ms", "closes_max",      "inflight",        "chunk_bytes",
         "slice_rows",     "step_members",   "voters_min",      "clog_ms",         "confirm_every_ms",
-        "send_bytes"};
+        "send_bytes",     "patience_ms"};
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         bool clear = true;
         for (size_t j = 0; j < sizeof harmless / sizeof harmless[0]; j++) {

@@ -66,6 +66,7 @@ struct sim_plan {
     bool rename_in_two_steps;                   /* A server that breaks the promise: for the planted bug. */
     /* Replicas. */
     unsigned inflight;     /* Entries to a follower, not acknowledged. */
+    unsigned patience_ms;  /* For each shard: as on a lane with thousands. */
     unsigned send_bytes;   /* Of entries that leave in one turn. */
     unsigned chunk_bytes;  /* Of a snapshot on its way, */
     unsigned slice_rows;   /* and of what a writer's job installs of it. */

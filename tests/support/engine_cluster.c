@@ -158,6 +158,7 @@ enum sg_err cluster_start(struct cluster *c, size_t node)
         .trailing_entries = c->o.trailing_entries == 0 ? TRAILING_ENTRIES_MIN : c->o.trailing_entries,
         .election_timeout_ms = ELECTION_TIMEOUT_MS,
         .heartbeat_ms = HEARTBEAT_MS,
+        .patience_ms = c->o.patience_ms,
         .snapshot_senders = &p->snapshot_senders,
     };
     enum sg_err err = group_open(&options, &p->group, why, sizeof(why));

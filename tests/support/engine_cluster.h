@@ -33,6 +33,7 @@ struct cluster_options {
     unsigned disk_min_ms, disk_max_ms; /* Until a commit is durable. */
     bool is_slow_at_times;             /* Disks stall, messages straggle. */
     bool has_journal;                  /* Before each store. */
+    uint32_t patience_ms;              /* As on a crowded lane. */
     bool may_sleep;                    /* Each node has a dormitory. */
 };
 
