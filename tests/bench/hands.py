@@ -43,7 +43,7 @@ class Payer:
     def __init__(self, c, aba, to=None):
         self.c, self.aba, self.to = c, aba, to or c.nodes[:1]
         self.took, self.failed, self.stopping = [], [], threading.Event()
-        self.counts = [0] * ASKERS
+        self.counts, self.longest = [0] * ASKERS, [0] * ASKERS
         self.threads = [threading.Thread(target=self._run, args=(i,)) for i in range(ASKERS)]
 
     def __enter__(self):
@@ -62,7 +62,9 @@ class Payer:
             batch = transfers(self.aba, 1)
             begun = time.monotonic()
             error, _ = port.submit(batch)
-            self.took.append((time.monotonic() - begun) * 1000)
+            ms = (time.monotonic() - begun) * 1000
+            self.took.append(ms)
+            self.longest[i] = max(self.longest[i], ms)
             self.counts[i] += 1
             if error:
                 self.failed.append(error)
@@ -78,7 +80,7 @@ def percentile(values, share):
     return sorted(values)[min(len(values) - 1, int(len(values) * share))]
 
 
-def beside(c, aba, act, calm_s=3):
+def beside(c, aba, act, calm_s=10):
     """p50 and p99 of a neighbour's payments before and during act(), and how long that took."""
     with Payer(c, aba) as payer:
         time.sleep(calm_s)  # The measurement itself.
@@ -114,12 +116,12 @@ def transfer():
             port, kind = Port(c.nodes[0]), kinds(ROOT)
 
             def longest_beside(act):
-                """Of the payments that were under way at any time of act(), and of the next one of each client."""
-                payer.take()
+                """For each client: of its payments that were under way at any time of act(), and of its next one."""
+                payer.longest = [0] * ASKERS
                 act()
                 ended = list(payer.counts)
                 until("payments flow again", lambda: all(n >= e + 2 for n, e in zip(payer.counts, ended)), every=0.001)
-                return max(payer.take())
+                return list(payer.longest)
 
             def moves():
                 same(c.ask("leader", "transfer", A)["outcome"], "TRANSFERRED", "outcome")
@@ -136,8 +138,13 @@ def transfer():
             rounds = [[longest_beside(act) for act in acts.values()] for _ in range(ROUNDS)]
             port.close()
         same(payer.failed, [], "payments that failed")
-    table([f"longest wait of any client, {ROUNDS} times", "p50 ms", "p99 ms"],
-          [[name, f"{statistics.median(ms):.1f}", f"{percentile(ms, 0.99):.1f}"] for name, ms in zip(acts, zip(*rounds))])
+
+    def figures(moves):
+        each, worst = [ms for clients in moves for ms in clients], [max(clients) for clients in moves]
+        return [f"{statistics.median(ms):.1f} / {percentile(ms, 0.99):.1f}" for ms in (each, worst)]
+
+    table([f"longest wait, {ROUNDS} times", "of a client, p50 / p99 ms", f"of the worst of {ASKERS}"],
+          [[name] + figures(moves) for name, moves in zip(acts, zip(*rounds))])
 
 
 def move():
@@ -248,7 +255,7 @@ def prune():
 
         def act():
             c.apply("retention: 90d\n")
-            until("all is gone", lambda: not c.ask("transfers", "list", A, "--limit", 1)["transfers"], LONG_S, 0.5)
+            until("all is gone", lambda: not c.ask("transfers", "list", A, "--limit", 1)["transfers"], LONG_S, 2)
 
         row = beside(c, B, act)
     table(["payments that go"] + BESIDE, [[PRUNE] + row])
