@@ -4,7 +4,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/rows.h"
-#include "supervisor/verbs/json_out.h"
+#include "supervisor/verbs/view_json.h"
 #include "supervisor/verbs/view.h"
 
 static const char *const verdict_names[VERDICTS] = {"not_sent",    "accepted", "folded", "rejected",

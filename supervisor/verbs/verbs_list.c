@@ -1,7 +1,7 @@
 /* shards list. It may have ten thousand rows, so they are written as text at once: a tree of them would hold the loop. */
 #include <stdio.h>
 
-#include "supervisor/verbs/json_out.h"
+#include "supervisor/verbs/view_json.h"
 #include "supervisor/node/node_impl.h"
 #include "supervisor/node/rights.h"
 #include "supervisor/verbs/json.h"

@@ -1,4 +1,4 @@
-#include "supervisor/verbs/json_out.h"
+#include "supervisor/verbs/view_json.h"
 
 #include "supervisor/verbs/view.h"
 

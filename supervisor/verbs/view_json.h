@@ -1,7 +1,7 @@
 /* An object of JSON, written once: as a tree for who goes on working with it, or as text for who only sends it, which
  * takes a tenth of the time. */
-#ifndef SUPERVISOR_VERBS_JSON_OUT_H
-#define SUPERVISOR_VERBS_JSON_OUT_H
+#ifndef SUPERVISOR_VERBS_VIEW_JSON_H
+#define SUPERVISOR_VERBS_VIEW_JSON_H
 
 #include <jansson.h>
 
