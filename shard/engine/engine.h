@@ -222,8 +222,8 @@ struct group {
     uint64_t timer_at_ms;     /* Loop time the timer is armed for. */
     uint64_t last_timeout_ms; /* Loop time; 0: never fired. */
     uint64_t
-        patient_until_ms; /* It has known no leader since it opened: until then another replica may stand first, */
-    bool stands_first;       /* unless the owner has chosen this one. */
+        patient_until_ms;    /* Until then another replica may stand first; 0: a leader was known or lost. */
+    bool stands_first;       /* The owner has chosen this replica: it waits for no other. */
     uint64_t hurry_until_ms; /* A leader was lost for certain: pre-votes are repeated soon. */
     uint64_t hurry_pause_ms;
     uint64_t stragglers_until_ms; /* What the lost leader sent before may still come. */
@@ -380,7 +380,7 @@ void sleep_receive(struct group *g, uint64_t from, const struct message_sleep *m
 void sleep_look(struct group *g);
 /* Is this node connected to those of all other voters? false also where no lane tells. */
 bool sleep_are_voters_linked(const struct group *g);
-/* Of a leader: has a replica that answers otherwise said nothing since then, or not agreed yet to the order to sleep? */
+/* Of a leader: does a living replica owe an answer to the heartbeat of that time, or to the order to sleep? */
 bool sleep_awaits_answer(const struct group *g, uint64_t since_ms);
 void sleep_stop(struct group *g);
 

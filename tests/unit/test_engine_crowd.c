@@ -113,6 +113,56 @@ static void a_group_falls_asleep_though_answers_queue(void **state)
     }
 }
 
+static bool is_not(void *kind, size_t from, size_t to, const struct message *m)
+{
+    (void)from;
+    (void)to;
+    return m->kind != *(const enum message_kind *)kind;
+}
+
+static void followers_that_never_agree_to_sleep_keep_their_leader(void **state)
+{
+    (void)state;
+    enum message_kind lost = MESSAGE_SLEEP;
+    struct cluster_options o = options(1, 1);
+    struct cluster *c = cluster_new(&o);
+    cluster_set_filter(c, is_not, &lost);
+    group_stand(cluster_group(c, 0));
+    assert_int_equal(cluster_wait_leader(c, HEARTBEAT_MS), 0);
+    for (unsigned ms = 0; ms < 3 * PATIENCE_MS; ms++) {
+        cluster_advance(c, 1);
+        assert_true(ms < HEARTBEAT_MS || cluster_status(c, 1).leader == 1);
+        assert_true(ms < HEARTBEAT_MS ||
+                    loop_now_ms(cluster_group(c, 0)->o.loop) <
+                        cluster_group(c, 0)->last_timeout_ms + ELECTION_TIMEOUT_MS - HEARTBEAT_MS);
+    }
+    end(c);
+}
+
+/* The nodes stop while leadership moves: the heir has voted for itself, and nobody has heard of it. */
+static void an_heir_that_never_led_stands_second(void **state)
+{
+    (void)state;
+    enum message_kind lost = MESSAGE_REQUEST_VOTE;
+    struct cluster_options o = options(1, 1);
+    struct cluster *c = cluster_new(&o);
+    group_stand(cluster_group(c, 0));
+    assert_int_equal(cluster_wait_leader(c, HEARTBEAT_MS), 0);
+    cluster_advance(c, 50);
+    cluster_set_filter(c, is_not, &lost);
+    assert_int_equal(group_transfer(cluster_group(c, 0), 2), SG_OK);
+    cluster_advance(c, 20);
+    for (size_t i = 0; i < 3; i++) {
+        cluster_crash(c, i, false);
+    }
+    lost = MESSAGE_SLEEP;
+    start_but(c, 3);
+    cluster_pause(c, 0, true);
+    assert_int_equal(cluster_wait_leader(c, PATIENCE_MS / 3), 3);
+    assert_int_equal(cluster_wait_leader(c, ELECTION_TIMEOUT_MS), 1);
+    end(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -120,6 +170,8 @@ int main(void)
         cmocka_unit_test(nobody_waits_for_a_last_leader_whose_node_is_away),
         cmocka_unit_test(a_last_leader_that_is_silent_is_not_waited_for_for_ever),
         cmocka_unit_test(a_group_falls_asleep_though_answers_queue),
+        cmocka_unit_test(followers_that_never_agree_to_sleep_keep_their_leader),
+        cmocka_unit_test(an_heir_that_never_led_stands_second),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
