@@ -231,6 +231,16 @@ static bool is_absent(const struct group *g, uint64_t node)
     return (g->o.dormitory->present & bit_of(node)) == 0;
 }
 
+/* A node sends no beats while it knows no level, which lasts if its catalog is damaged. Its replicas answer all the same.
+ * One that lacks entries needs its leader's clock: libraft sends a snapshot again only after a time. */
+static bool answers_and_lags(struct group *g, const struct peer *p)
+{
+    raft_index match = 0;
+    return (g->o.dormitory->linked & bit_of(p->node)) != 0 && p->heard_ms != 0 &&
+           p->heard_ms + g->o.election_timeout_ms > loop_now_ms(g->o.loop) &&
+           raft_match_index(&g->raft, p->node, &match) == 0 && match < g->last_index;
+}
+
 bool sleep_are_voters_linked(const struct group *g)
 {
     const struct raft_configuration *conf = &g->raft.configuration;
@@ -265,6 +275,9 @@ static bool are_level(struct group *g, bool agreed)
         struct peer *p = node == g->o.node ? NULL : group_peer(g, node);
         raft_index match = 0;
         bool is_level = node == g->o.node;
+        if (p != NULL && is_absent(g, node) && answers_and_lags(g, p)) {
+            return false;
+        }
         if (p != NULL && is_absent(g, node)) {
             p->beat.epoch = 0;
         } else if (p != NULL && !p->rebuilding && !p->distrusted && !p->compared.differs &&

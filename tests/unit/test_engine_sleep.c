@@ -247,6 +247,41 @@ static void so_does_one_whose_connection_broke_for_a_moment(void **state)
     end(c);
 }
 
+static bool is_no_beat_of_it(void *arg, size_t from, size_t to, const struct message *m)
+{
+    (void)to;
+    return from != *(const size_t *)arg || m->kind != MESSAGE_BEAT;
+}
+
+static bool is_no_beat_of_it_and_no_snapshot(void *arg, size_t from, size_t to, const struct message *m)
+{
+    return is_no_beat_of_it(arg, from, to, m) && m->kind != MESSAGE_SNAPSHOT_CHUNK;
+}
+
+/* A node whose catalog is damaged sends no beats. Its snapshot is lost, and only a clock that runs sends it again. */
+static void a_replica_that_lags_and_answers_without_beats_keeps_its_leader_awake(void **state)
+{
+    (void)state;
+    size_t leader;
+    struct cluster *c = sleeping(10, 3, &leader);
+    size_t silent = (leader + 1) % 3;
+    cluster_crash(c, silent, true);
+    while (cluster_status(c, leader).first_index < 10) {
+        assert_true(cluster_propose(c, leader, 16));
+        cluster_advance(c, 5);
+    }
+    cluster_set_filter(c, is_no_beat_of_it_and_no_snapshot, &silent);
+    assert_int_equal(cluster_start(c, silent), SG_OK);
+    cluster_advance(c, 3ull * ELECTION_TIMEOUT_MS);
+    for (unsigned ms = 0; ms < 3 * ELECTION_TIMEOUT_MS; ms++) {
+        cluster_advance(c, 1);
+        assert_false(group_is_asleep(cluster_group(c, leader)));
+    }
+    cluster_set_filter(c, is_no_beat_of_it, &silent);
+    assert_true(cluster_settle(c, SLEEP_MAX_MS / 4));
+    end(c);
+}
+
 static bool is_no_heartbeat(void *arg, size_t from, size_t to, const struct message *m)
 {
     (void)arg;
@@ -394,6 +429,7 @@ int main(void)
         cmocka_unit_test(who_is_cut_from_the_leader_alone_deposes_nobody),
         cmocka_unit_test(planted_bugs_are_found),
         cmocka_unit_test(so_does_one_whose_connection_broke_for_a_moment),
+        cmocka_unit_test(a_replica_that_lags_and_answers_without_beats_keeps_its_leader_awake),
         cmocka_unit_test(who_has_not_heard_of_the_commit_stays_awake),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
