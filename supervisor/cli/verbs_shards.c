@@ -1,5 +1,7 @@
 /* Verbs that are one request (for one routing number, or for each), and the
  * transfer of leadership. */
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -97,44 +99,107 @@ enum cli_exit cli_fetch_shards(struct cli *c, json_t **out)
     if (status == CLI_DONE) {
         status = cli_fetch(c, &ask_nodes, &nodes);
     }
-    /* With a row of each shard at hand, the others need to tell only those that they lead. */
-    if (status == CLI_DONE && r.args_count == 0 &&
-        json_array_size(json_object_get(document, "elsewhere")) == 0) {
-        cli_argument(c, &r, "led", "true");
-    }
     if (status == CLI_DONE) {
-        count = nodes_ask(c, json_object_get(nodes, "nodes"), text_of(document, "answered_by"), &r, others);
-        for (size_t i = 0; i < count; i++) {
-            take_rows(json_object_get(document, "shards"), others[i].document);
-            json_decref(others[i].document);
+        bool is_filtered = c->args.option[OPTION_NODE] != NULL || c->args.option[OPTION_UNHEALTHY] != NULL;
+        /* With a row of each shard at hand, the others need to tell only those that they lead. */
+        if (!is_filtered && json_array_size(json_object_get(document, "elsewhere")) == 0) {
+            cli_argument(c, &r, "led", "true");
         }
+        /* Their rows can only make a full page end earlier. */
+        if (json_is_true(json_object_get(document, "more"))) {
+            json_int_t last = json_integer_value(json_object_get(document, "next"));
+            cli_argument(c, &r, "to", arena_printf(&c->arena, "%" JSON_INTEGER_FORMAT, last));
+        }
+        count = nodes_ask(c, json_object_get(nodes, "nodes"), text_of(document, "answered_by"), &r, others);
+    }
+    for (size_t i = 0; i < count; i++) {
+        take_rows(json_object_get(document, "shards"), others[i].document);
+        if (json_is_true(json_object_get(others[i].document, "more"))) {
+            CHECK(json_object_set_new(document, "more", json_true()) == 0);
+        }
+        json_decref(others[i].document);
     }
     json_decref(nodes);
     *out = document;
     return status;
 }
 
-static enum cli_exit list_shards(struct cli *c)
+static uint64_t number_of_text(const char *text, uint64_t fallback)
 {
-    json_t *document;
-    enum cli_exit status = cli_fetch_shards(c, &document);
-    if (status == CLI_DONE) {
-        cli_show(c, document);
-    }
-    json_decref(document);
-    return status;
+    uint64_t n;
+    return text != NULL && args_number(text, &n) ? n : fallback;
 }
 
-/* A node that nobody knows leads nothing, which is not what was asked. */
+/* Shows the page that --from and --limit name. The document may have more: the pages of several nodes, or all shards of
+ * a directory. */
+static void show_page(struct cli *c, json_t *document)
+{
+    uint64_t next = number_of_text(c->args.option[OPTION_FROM], 0);
+    uint64_t limit = number_of_text(c->args.option[OPTION_LIMIT], UINT64_MAX);
+    bool more = json_is_true(json_object_get(document, "more"));
+    json_t *elsewhere = json_object_get(document, "elsewhere");
+    json_t *page = json_array();
+    size_t i;
+    json_t *row;
+
+    json_array_foreach(json_object_get(document, "shards"), i, row)
+    {
+        uint64_t number = number_of_text(text_of(row, "routing_number"), 0);
+        if (json_array_size(page) == limit) {
+            more = true;
+        } else if (number > next || json_array_size(page) > 0) {
+            CHECK(json_array_append(page, row) == 0);
+            next = number;
+        }
+    }
+    for (i = json_array_size(elsewhere); more && i > 0; i--) {
+        if (number_of_text(json_string_value(json_array_get(elsewhere, i - 1)), 0) > next) {
+            CHECK(json_array_remove(elsewhere, i - 1) == 0);
+        }
+    }
+    CHECK(json_object_set_new(document, "shards", page) == 0);
+    CHECK(json_object_set_new(document, "next", json_integer((json_int_t)next)) == 0);
+    CHECK(json_object_set_new(document, "more", json_boolean(more)) == 0);
+    cli_show(c, document);
+    if (more) {
+        (void)fprintf(stderr, "there are more: --from %09" PRIu64 "\n", next);
+    }
+}
+
+/* Of a damaged directory the readable shards are shown, and the damage is the verb's failure. */
+static enum cli_exit list_stored(struct cli *c)
+{
+    const struct request r = {.kind = REQUEST_SHARDS_LIST};
+    struct reply reply;
+    enum sg_err err = cli_ask(c, &r, &reply);
+    json_t *document = err == SG_OK || reply.json.n > 0 ? cli_document(c, &reply) : NULL;
+    enum cli_exit status = document == NULL ? CLI_FAILED : CLI_DONE;
+
+    if (document != NULL) {
+        show_page(c, document);
+    }
+    json_decref(document);
+    return err != SG_OK ? cli_fail_err(c, err, reply.text) : status;
+}
+
 enum cli_exit run_shards_list(struct cli *c)
 {
     const char *node = c->args.option[OPTION_NODE];
+    json_t *document = NULL;
+    /* A node that nobody knows leads nothing, which is not what was asked. */
     enum cli_exit status = node == NULL ? CLI_DONE : cli_node(c, node);
 
-    if (status != CLI_DONE) {
-        return status;
+    if (status == CLI_DONE && c->args.option[OPTION_DATA_DIR] != NULL) {
+        return list_stored(c);
     }
-    return c->args.option[OPTION_DATA_DIR] != NULL ? run_plain(c) : list_shards(c);
+    if (status == CLI_DONE) {
+        status = cli_fetch_shards(c, &document);
+    }
+    if (status == CLI_DONE) {
+        show_page(c, document);
+    }
+    json_decref(document);
+    return status;
 }
 
 /* --- leader show ------------------------------------------------------------------------- */

@@ -68,4 +68,14 @@ void summary_fill_stored(struct shard_summary *out, struct rows *rows, const str
 void summary_gather(struct call *c, void (*digest)(struct call *c, const struct summary *s),
                     void (*done)(struct call *c, const struct summary *s));
 
+/* Routing numbers behind one and up to another. */
+struct summary_range {
+    uint64_t behind, last;
+    size_t enough; /* The first so many of the range are wanted; the summary may have more. */
+};
+
+/* The same for a page of a list, at the cost of that page. */
+void summary_gather_range(struct call *c, struct summary_range range,
+                          void (*done)(struct call *c, const struct summary *s));
+
 #endif

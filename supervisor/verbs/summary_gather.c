@@ -20,10 +20,12 @@ struct lane_part {
     struct lane *lane;
     struct shard_summary *shards;
     size_t shards_count, shards_cap;
+    size_t here_count; /* Of these, with a replica here. */
 };
 
 struct summary_gather {
     struct call *call;
+    struct summary_range range;
     void (*digest)(struct call *c, const struct summary *s);
     void (*done)(struct call *c, const struct summary *s);
     struct lane_part parts[LANES_MAX];
@@ -76,16 +78,15 @@ static void part_read_done(struct work *w)
     }
 }
 
-/* The first slot behind the last one taken: others may have come in between. */
-static size_t part_position(const struct lane_part *p)
+/* The place of the first slot behind a group. */
+static size_t slot_behind(const struct lane *l, uint64_t group)
 {
-    const struct lane *l = p->lane;
     size_t low = 0;
-    size_t high = p->shards_count == 0 ? 0 : l->slots_count;
+    size_t high = l->slots_count;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        if (l->slots[middle]->group <= p->shards[p->shards_count - 1].group) {
+        if (l->slots[middle]->group <= group) {
             low = middle + 1;
         } else {
             high = middle;
@@ -97,20 +98,24 @@ static size_t part_position(const struct lane_part *p)
 static void part_run(struct task *t)
 {
     struct lane_part *p = CONTAINER_OF(t, struct lane_part, task);
+    const struct summary_range *range = &p->gather->range;
     struct lane *l = p->lane;
-    size_t at = part_position(p);
-    size_t end = l->slots_count - at < SUMMARY_SLOTS_A_TURN ? l->slots_count : at + SUMMARY_SLOTS_A_TURN;
+    /* Looked for anew in each turn: other slots may have come in between. */
+    size_t at = slot_behind(l, p->shards_count == 0 ? range->behind : p->shards[p->shards_count - 1].group);
+    size_t end = slot_behind(l, range->last);
+    size_t turn_end = at + SUMMARY_SLOTS_A_TURN;
 
-    if (p->shards_count + l->slots_count - at >= p->shards_cap) {
-        p->shards_cap = p->shards_count + l->slots_count - at + 1;
+    if (at < end && p->shards_count + end - at > p->shards_cap) {
+        p->shards_cap = p->shards_count + end - at;
         p->shards = mem_realloc(p->shards, p->shards_cap * sizeof *p->shards);
     }
-    for (; at < end; at++) {
+    for (; at < end && at < turn_end && p->here_count < range->enough; at++) {
         struct shard_summary *one = &p->shards[p->shards_count++];
         memset(one, 0, sizeof *one);
         summary_fill_live(one, l, l->slots[at]);
+        p->here_count += !one->is_elsewhere;
     }
-    if (end < l->slots_count) {
+    if (at < end && p->here_count < range->enough) {
         p->task.run = part_run;
         loop_after(l->loop, &p->task, 0);
         return;
@@ -174,12 +179,14 @@ static void part_back(struct task *t)
     }
 }
 
-void summary_gather(struct call *c, void (*digest)(struct call *c, const struct summary *s),
-                    void (*done)(struct call *c, const struct summary *s))
+static void gather(struct call *c, struct summary_range range,
+                   void (*digest)(struct call *c, const struct summary *s),
+                   void (*done)(struct call *c, const struct summary *s))
 {
     struct summary_gather *g = mem_zalloc(1, sizeof *g);
 
     g->call = c;
+    g->range = range;
     g->digest = digest;
     g->done = done;
     g->left = c->node->options.lanes_count;
@@ -192,4 +199,16 @@ void summary_gather(struct call *c, void (*digest)(struct call *c, const struct 
         loop_post(c->node->lanes[i].loop, &g->parts[i].task);
     }
     part_run(&g->parts[0].task);
+}
+
+void summary_gather(struct call *c, void (*digest)(struct call *c, const struct summary *s),
+                    void (*done)(struct call *c, const struct summary *s))
+{
+    gather(c, (struct summary_range){.last = UINT64_MAX, .enough = SIZE_MAX}, digest, done);
+}
+
+void summary_gather_range(struct call *c, struct summary_range range,
+                          void (*done)(struct call *c, const struct summary *s))
+{
+    gather(c, range, NULL, done);
 }

@@ -1,4 +1,5 @@
 /* shards list. It may have ten thousand rows, so they are written as text at once: a tree of them would hold the loop. */
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "supervisor/verbs/view_json.h"
@@ -8,9 +9,28 @@
 #include "supervisor/verbs/summary.h"
 #include "supervisor/verbs/verbs.h"
 
-/* Those of which other nodes alone have replicas: whoever asks about all must ask about them, too. */
-static void put_elsewhere(const struct node *n, const struct summary *s, const struct rights_sight *sight,
-                          struct bytes *out)
+/* Which rows are asked for. Without arguments: all. */
+struct shards_page {
+    uint64_t from, to; /* Behind this routing number, and up to that one. */
+    uint64_t limit;
+};
+
+/* False: the call has failed. */
+static bool page_of(struct call *c, struct shards_page *out)
+{
+    if (!call_number(c, "from", 0, &out->from) || !call_number(c, "to", UINT64_MAX, &out->to) ||
+        !call_number(c, "limit", UINT64_MAX, &out->limit)) {
+        return false;
+    }
+    if (out->limit == 0) {
+        call_fail(c, SG_INVALID, "limit: 0 rows; ask for 1 or more, or leave it out for all");
+    }
+    return out->limit > 0;
+}
+
+/* The page's shards of which other nodes alone have replicas: a tool must ask those nodes for their rows. */
+static void put_elsewhere(const struct node *n, const struct summary *s, const struct shards_page *page,
+                          const struct rights_sight *sight, struct bytes *out)
 {
     const struct catalog_model *m = n->model;
     const char *comma = "";
@@ -22,7 +42,7 @@ static void put_elsewhere(const struct node *n, const struct summary *s, const s
             at++;
         }
         bool is_here = at < s->shards_count && s->shards[at].group == number.n;
-        if (!is_here && rights_see(sight, number)) {
+        if (!is_here && number.n > page->from && number.n <= page->to && rights_see(sight, number)) {
             bytes_printf(out, "%s\"%s\"", comma, aba_text(number, aba));
             comma = ",";
         }
@@ -96,7 +116,12 @@ static void shards_done(struct call *c, const struct summary *s)
     bool with_day = call_flag(c, "day");
     struct rights_sight sight;
     struct json_out all = {.text = &text};
+    struct shards_page page;
+    bool is_read_before = page_of(c, &page);
+    uint64_t next = page.from;
+    bool more = false;
 
+    CHECK(is_read_before);
     rights_sight(c, &sight);
     bytes_printf(&text, "{");
     json_out_number(&all, "v", 1);
@@ -110,6 +135,12 @@ static void shards_done(struct call *c, const struct summary *s)
             (node.n > 0 && (leader == NULL || !span_is(node, leader->name)))) {
             continue;
         }
+        if (shown == page.limit) {
+            more = true;
+            page.to = next;
+            break;
+        }
+        next = one->group;
         bytes_printf(&text, "%s{", shown++ > 0 ? "," : "");
         put_shard(&all, one, leader);
         if (with_day) {
@@ -118,14 +149,25 @@ static void shards_done(struct call *c, const struct summary *s)
         json_out_end(&all);
     }
     bytes_printf(&text, "],\"elsewhere\":[");
-    put_elsewhere(c->node, s, &sight, &text);
-    bytes_printf(&text, "]}");
+    put_elsewhere(c->node, s, &page, &sight, &text);
+    bytes_printf(&text, "],\"next\":%" PRIu64 ",\"more\":%s}", next, more ? "true" : "false");
     call_json(c, span_bytes(&text));
     bytes_release(&text);
 }
 
 void verb_shards_list(struct call *c, struct lane_slot *slot)
 {
+    struct shards_page page;
+    struct rights_sight sight;
+
     (void)slot;
-    summary_gather(c, NULL, shards_done);
+    if (!page_of(c, &page)) {
+        return;
+    }
+    rights_sight(c, &sight);
+    /* One shard behind the page tells that there is more. A filter may pass over any number of them. */
+    bool is_filtered = !sight.is_all || call_flag(c, "led") || call_flag(c, "unhealthy") ||
+                       request_arg(&c->request, "node").n > 0;
+    size_t enough = is_filtered || page.limit >= SIZE_MAX ? SIZE_MAX : (size_t)page.limit + 1;
+    summary_gather_range(c, (struct summary_range){page.from, page.to, enough}, shards_done);
 }

@@ -74,6 +74,45 @@ def test_time_is_that_of_the_command():
         print(f"        {MANY} shards without a quorum, --timeout 2s: {took:.1f} s; {done.stderr.strip()}")
 
 
+def pages_of_shards(c, limit, *words, **more):
+    """The routing numbers of each page of `shards list`."""
+    found, page = [], {"more": True, "next": 0}
+    while page["more"]:
+        page = c.ask("shards", "list", "--limit", limit, "--from", page["next"], *words, **more)
+        found.append([row["routing_number"] for row in page["shards"]])
+        check(set(page.get("elsewhere", [])) <= set(found[-1]) or words, f"elsewhere is of this page: {page}")
+    return found
+
+
+def test_shards_are_listed_page_by_page():
+    """On five nodes with two lanes no node has all rows of a page, and no lane has all of a node's."""
+    numbers = sorted(routing_number(i) for i in range(9))
+
+    def cut(some, limit):
+        return [some[at:at + limit] for at in range(0, len(some), limit)] or [[]]
+
+    with Cluster(count=5, settings={"lanes": 2}) as c:
+        for aba in numbers:
+            Bank(c, aba)
+        c.start()
+        c.run("pause", "--reason", "leaders stay")
+        c.apply(settings(*numbers))
+        for node, limit in zip(c.nodes, (1, 2, 3, 8, 9)):
+            same(pages_of_shards(c, limit, to=[node]), cut(numbers, limit), f"pages of {limit} by {node.name}")
+        whole = c.ask("shards", "list")
+        same((len(whole["shards"]), whole["more"]), (len(numbers), False), "the list without --limit")
+        leader = whole["shards"][-1]["leader"]
+        led = [row["routing_number"] for row in whole["shards"] if row["leader"] == leader]
+        for node in c.nodes:
+            same(pages_of_shards(c, 1, "--node", leader, to=[node]), cut(led, 1), f"what {leader} leads, by {node.name}")
+        same(c.run("shards", "list", "--limit", 2).stderr, f"there are more: --from {numbers[1]}\n", "what a person is told")
+        c.nodes[0].kill()
+        source = ("--data-dir", c.nodes[0].dir)
+        stored = [row["routing_number"] for row in c.ask("shards", "list", *source)["shards"]]
+        check(len(stored) > 2, f"replicas of {c.nodes[0].name}: {stored}")
+        same(pages_of_shards(c, 2, *source), cut(stored, 2), "pages of a dead node's directory")
+
+
 def test_no_cluster_view():
     numbers = [routing_number(i) for i in range(6)]
     with Cluster() as c:

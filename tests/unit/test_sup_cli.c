@@ -172,7 +172,7 @@ static void a_bad_command_line_asks_nobody(void **state)
         {"status", "--connect", "nix", NULL},  /* No address. */
         {"shards", "show", "231380105", NULL}, /* Check digit. */
         {"shards", "show", "231380104", "more", NULL},
-        {"shards", "list", "--limit", "5", NULL}, /* Not an option of this verb. */
+        {"nodes", "list", "--limit", "5", NULL}, /* Not an option of this verb. */
         {"transfers", "list", "231380104", "--limit", "0", NULL},
         {"transfers", "list", "231380104", "--limit", "many", NULL},
         {"transfers", "list", "231380104", "--from", "-1", NULL},

@@ -143,7 +143,7 @@ static const struct http_route routes[] = {
     READ("/v1/node", REQUEST_NODES_SHOW, NULL),
     ACT("/v1/nodes/{node}/drain", REQUEST_DRAIN, "reason ttl_ms force"),
     ACT("/v1/nodes/{node}/undrain", REQUEST_UNDRAIN, NULL),
-    READ("/v1/shards", REQUEST_SHARDS_LIST, "node unhealthy"),
+    READ("/v1/shards", REQUEST_SHARDS_LIST, "node unhealthy from limit"),
     READ("/v1/shards/{aba}", REQUEST_SHARDS_SHOW, "stale"),
     ACT("/v1/shards/{aba}/hold", REQUEST_SHARDS_HOLD, "reason ttl_ms stream"),
     ACT("/v1/shards/{aba}/release", REQUEST_SHARDS_RELEASE, "reason stream"),
