@@ -13,6 +13,7 @@ prune      --prune payments go after their retention: payments to a neighbour me
 
 The neighbour's payments go one after the other over connections that stand."""
 
+import bisect
 import os
 import shutil
 import statistics
@@ -20,9 +21,8 @@ import sys
 import threading
 import time
 
-from setting import number, table, value
+from setting import finish, load, number, table, value
 from bank import Bank
-from big import load
 from harness import A, B, ROOT, Cluster, check, main, routing_number, same, settings, transfers, until
 from port import Port, kinds, request
 
@@ -33,6 +33,7 @@ PRUNE = number("--prune", 1_000_000)
 ROUNDS = number("--rounds", 20)
 ONLY = value("--only", "transfer,move,replace,restore,shard,drain,status,prune", str).split(",")
 ASKERS = 4
+APART_S = 0.03
 LONG_S = 1800
 DAY_MS = 50  # Of a retention, in programs that are built for tests.
 
@@ -43,7 +44,6 @@ class Payer:
     def __init__(self, c, aba, to=None):
         self.c, self.aba, self.to = c, aba, to or c.nodes[:1]
         self.took, self.failed, self.stopping = [], [], threading.Event()
-        self.counts, self.longest = [0] * ASKERS, [0] * ASKERS
         self.threads = [threading.Thread(target=self._run, args=(i,)) for i in range(ASKERS)]
 
     def __enter__(self):
@@ -64,8 +64,6 @@ class Payer:
             error, _ = port.submit(batch)
             ms = (time.monotonic() - begun) * 1000
             self.took.append(ms)
-            self.longest[i] = max(self.longest[i], ms)
-            self.counts[i] += 1
             if error:
                 self.failed.append(error)
         port.close()
@@ -107,44 +105,60 @@ def serve(c, numbers, **more):
     until("all are led", lambda: c.ask("status")["shards"]["without_leader"] == 0, LONG_S, 0.1)
 
 
+def longest_waits(times, begun, ended):
+    """For each client in ms: the longest of its payments that were under way between two moments, and of its next one."""
+    found = []
+    for sent, answered in times:
+        first, last = bisect.bisect_left(answered, begun), bisect.bisect_right(sent, ended)
+        check(0 < first <= last < len(sent), "clients paid before and after each act")
+        found.append(max(answered[i] - sent[i] for i in range(first, last + 1)) * 1000)
+    return found
+
+
 def transfer():
+    """The clients are those of the program `load`: threads of this script would wait for each other's turn in Python."""
     with Cluster() as c:
         serve(c, [A])
-        with Payer(c, A, to=c.nodes) as payer:
-            until("payments flow", lambda: len(payer.took) > 100)
+        port, kind = Port(c.nodes[0]), kinds(ROOT)
 
-            port, kind = Port(c.nodes[0]), kinds(ROOT)
+        def moves():
+            same(c.ask("leader", "transfer", A)["outcome"], "TRANSFERRED", "outcome")
 
-            def longest_beside(act):
-                """For each client: of its payments that were under way at any time of act(), and of its next one."""
-                payer.longest = [0] * ASKERS
-                act()
-                ended = list(payer.counts)
-                until("payments flow again", lambda: all(n >= e + 2 for n, e in zip(payer.counts, ended)), every=0.001)
-                return list(payer.longest)
+        def moves_by_port():
+            answer = port.call(request(kind["REQUEST_LEADER_TRANSFER"], A, 10000))
+            check(b'"TRANSFERRED"' in answer, f"it answers {answer}")
 
-            def moves():
-                same(c.ask("leader", "transfer", A)["outcome"], "TRANSFERRED", "outcome")
+        def timed(act):
+            time.sleep(APART_S)  # The measurement itself: no payment waits for two acts.
+            begun = time.monotonic()
+            act()
+            return begun, time.monotonic()
 
-            def moves_by_port():
-                answer = port.call(request(kind["REQUEST_LEADER_TRANSFER"], A, 10000))
-                check(b'"TRANSFERRED"' in answer, f"it answers {answer}")
+        # In turns with a verb that moves nothing. The tool's own start holds payments up, where it shares their cores.
+        acts = {"the leader moves, asked over a connection that stands": moves_by_port,
+                "it stays, asked so": lambda: port.ask(kind["REQUEST_SHARDS_SHOW"], A, 10000),
+                "the leader moves, asked by the tool": moves,
+                "it stays, asked by the tool": lambda: c.ask("shards", "show", A)}
+        path = os.path.join(c.dir, "times")
+        paying = load(c, [A], "--connect", c.nodes[2].client, "--clients", ASKERS, "--times", path, "--warmup-ms", 0,
+                      "--seconds", 2 + ROUNDS * len(acts) * 2 * APART_S, wait=False)
+        until("payments flow", lambda: os.path.exists(path) and os.path.getsize(path) > 0)
+        rounds = [[timed(act) for act in acts.values()] for _ in range(ROUNDS)]
+        port.close()
+        rate = finish(paying)["transfers_per_second"]  # No request has failed.
+        times = [([], []) for _ in range(ASKERS)]
+        with open(path, encoding="utf-8") as f:
+            for client, sent_us, answered_us in (map(int, line.split()) for line in f):
+                times[client][0].append(sent_us / 1e6)
+                times[client][1].append(answered_us / 1e6)
 
-            # In turns with a verb that moves nothing. The tool's own start holds payments up, where it shares their cores.
-            acts = {"the leader moves, asked over a connection that stands": moves_by_port,
-                    "it stays, asked so": lambda: port.ask(kind["REQUEST_SHARDS_SHOW"], A, 10000),
-                    "the leader moves, asked by the tool": moves,
-                    "it stays, asked by the tool": lambda: c.ask("shards", "show", A)}
-            rounds = [[longest_beside(act) for act in acts.values()] for _ in range(ROUNDS)]
-            port.close()
-        same(payer.failed, [], "payments that failed")
-
-    def figures(moves):
-        each, worst = [ms for clients in moves for ms in clients], [max(clients) for clients in moves]
+    def figures(spans):
+        waits = [longest_waits(times, *span) for span in spans]
+        each, worst = [ms for clients in waits for ms in clients], [max(clients) for clients in waits]
         return [f"{statistics.median(ms):.1f} / {percentile(ms, 0.99):.1f}" for ms in (each, worst)]
 
-    table([f"longest wait, {ROUNDS} times", "of a client, p50 / p99 ms", f"of the worst of {ASKERS}"],
-          [[name] + figures(moves) for name, moves in zip(acts, zip(*rounds))])
+    table([f"longest wait, {ROUNDS} times, at {rate:.0f} payments/s", "of a client, p50 / p99 ms", f"of the worst of {ASKERS}"],
+          [[name] + figures(spans) for name, spans in zip(acts, zip(*rounds))])
 
 
 def move():
