@@ -11,6 +11,7 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/cli/export_out.h"
+#include "supervisor/cli/pages.h"
 #include "supervisor/verbs/view.h"
 
 #define PATH_SIZE 4096
@@ -437,10 +438,10 @@ static enum sg_err get_bytes(const struct search *s, const char *room, json_t *f
 
 /* --- Routing numbers --------------------------------------------------------------------------------------- */
 
+/* Each once and ascending, as pages need them, whichever archive had it first. */
 static enum sg_err list_shards(const struct search *s)
 {
     json_t *list = json_array();
-    json_t *seen = json_object();
     for (size_t i = 0; i < s->archives_count; i++) {
         json_t *about = json_load_file(arena_printf(s->arena, "%s/" EXPORT_ABOUT, s->archives[i]), 0, NULL);
         size_t k;
@@ -448,15 +449,14 @@ static enum sg_err list_shards(const struct search *s)
         json_array_foreach(json_object_get(about, "shards"), k, row)
         {
             const char *aba = text_of(row, "routing_number");
-            if (json_object_get(seen, aba) == NULL) {
-                CHECK(json_object_set_new(seen, aba, json_true()) == 0);
+            size_t at = shards_place(list, aba);
+            if (strcmp(text_of(json_array_get(list, at), "routing_number"), aba) != 0) {
                 json_t *one = json_pack("{s:s,s:s}", "routing_number", aba, "state", "archived");
-                CHECK(json_array_append_new(list, one) == 0);
+                CHECK(json_array_insert_new(list, at, one) == 0);
             }
         }
         json_decref(about);
     }
-    json_decref(seen);
     return answer(s,
                   json_pack("{s:i,s:s,s:o,s:[]}", "v", 1, "answered_by", s->dir, "shards", list, "damaged"));
 }

@@ -47,23 +47,6 @@ static const char *text_of(const json_t *o, const char *key)
     return text == NULL ? "" : text;
 }
 
-/* The place of a shard's row, or of the first behind it. */
-static size_t row_place(const json_t *rows, const char *aba)
-{
-    size_t low = 0;
-    size_t high = json_array_size(rows);
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (strcmp(text_of(json_array_get(rows, middle), "routing_number"), aba) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
 /* The leader of a shard knows when it closes and what is committed; a shard without a
  * replica on the first node comes from the others alone. */
 static void take_rows(json_t *rows, const json_t *other)
@@ -75,7 +58,7 @@ static void take_rows(json_t *rows, const json_t *other)
     json_array_foreach(json_object_get(other, "shards"), i, row)
     {
         const char *aba = text_of(row, "routing_number");
-        size_t at = row_place(rows, aba);
+        size_t at = shards_place(rows, aba);
         bool is_there = at < json_array_size(rows) &&
                         strcmp(text_of(json_array_get(rows, at), "routing_number"), aba) == 0;
         if (!is_there) {
@@ -134,7 +117,8 @@ static uint64_t number_of_text(const char *text, uint64_t fallback)
  * a directory. */
 static void show_page(struct cli *c, json_t *document)
 {
-    uint64_t next = number_of_text(c->args.option[OPTION_FROM], 0);
+    uint64_t from = number_of_text(c->args.option[OPTION_FROM], 0);
+    uint64_t next = from;
     uint64_t limit = number_of_text(c->args.option[OPTION_LIMIT], UINT64_MAX);
     bool more = json_is_true(json_object_get(document, "more"));
     json_t *elsewhere = json_object_get(document, "elsewhere");
@@ -147,7 +131,7 @@ static void show_page(struct cli *c, json_t *document)
         uint64_t number = number_of_text(text_of(row, "routing_number"), 0);
         if (json_array_size(page) == limit) {
             more = true;
-        } else if (number > next || json_array_size(page) > 0) {
+        } else if (number > from) {
             CHECK(json_array_append(page, row) == 0);
             next = number;
         }

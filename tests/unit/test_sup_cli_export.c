@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "tests/support/cli_run.h"
@@ -72,6 +73,35 @@ static void accounts_are_masked(void **state)
     assert_non_null(strstr(f->output, "C01"));
     assert_null(strstr(f->output, "123456789"));
     assert_null(strstr(f->output, "987654321"));
+}
+
+static void write_about(const struct cli_run *f, const char *archive, const char *text)
+{
+    char path[TEST_DIR_SIZE + 32];
+    (void)snprintf(path, sizeof path, "%.*s/%s", TEST_DIR_SIZE, f->dir.path, archive);
+    assert_int_equal(mkdir(path, 0700), 0);
+    (void)snprintf(path, sizeof path, "%.*s/%s/about.json", TEST_DIR_SIZE, f->dir.path, archive);
+    FILE *file = fopen(path, "we");
+    assert_non_null(file);
+    assert_true(fputs(text, file) >= 0);
+    assert_int_equal(fclose(file), 0);
+}
+
+/* A later archive may have a lower routing number. */
+static void shards_of_several_archives_are_paged_in_order(void **state)
+{
+    struct cli_run *f = *state;
+    const char *line[] = {"shards", "list", "--archive", f->dir.path, "--limit", "1", "--from", "0", NULL};
+    write_about(f, "2026", "{\"shards\":[{\"routing_number\":\"231380104\"}]}");
+    write_about(f, "2027",
+                "{\"shards\":[{\"routing_number\":\"121042882\"},{\"routing_number\":\"231380104\"}]}");
+    assert_int_equal(cli_run(f, line), CLI_DONE);
+    assert_non_null(strstr(f->output, "121042882"));
+    assert_string_equal(f->errors, "there are more: --from 121042882\n");
+    line[7] = "121042882";
+    assert_int_equal(cli_run(f, line), CLI_DONE);
+    assert_non_null(strstr(f->output, "231380104"));
+    assert_string_equal(f->errors, "");
 }
 
 /* Anything else does. */
@@ -152,6 +182,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_is_not_there_keeps_nothing_back, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(an_amount_is_dollars_and_cents, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(accounts_are_masked, cli_run_make, cli_run_drop),
+        cmocka_unit_test_setup_teardown(shards_of_several_archives_are_paged_in_order, cli_run_make,
+                                        cli_run_drop),
         cmocka_unit_test_setup_teardown(what_cannot_be_read_does, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(a_payment_is_found_by_any_id, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(a_name_may_end_in_a_slash, cli_run_make, cli_run_drop),
