@@ -30,6 +30,7 @@ SHARDS = number("--shards", 400)
 LEADERS = number("--leaders", 1000)
 ROWS = number("--rows", 1_000_000)
 PRUNE = number("--prune", 1_000_000)
+CALM_S = number("--calm-s", 30)
 ROUNDS = number("--rounds", 20)
 ONLY = value("--only", "transfer,move,replace,restore,shard,drain,status,prune", str).split(",")
 ASKERS = 4
@@ -254,16 +255,19 @@ def status():
 
 
 def prune():
+    """The neighbour prunes nothing itself: its first file is still looked after, and keeps all that follows."""
     with Cluster() as c:
         for node in c.nodes:
             node.env["SHARDGATE_DAY_MS"] = str(DAY_MS)
         for aba in (A, B):
             Bank(c, aba)
         c.start()
-        c.apply("retention: 3000d\nretention_export: none\n" +
-                settings(A, B, more={"limits": "{max_lines: 100000}"}).replace("drop_dir", "verify_window: 1s, drop_dir"))
+        c.apply("retention: 3000d\nretention_export: none\n" + settings(A, B, more={"limits": "{max_lines: 100000}"})
+                .replace(f"drop_dir: bank/{A}", f"verify_window: 1s, drop_dir: bank/{A}"))
+        c.accept(transfers(B, 1))
         load(c, [A], "--clients", 4, "--transfers", 200, "--count", PRUNE, "--prefix", "old")
-        c.run("windows", "close", A, limit=LONG_S)
+        for aba in (A, B):
+            c.run("windows", "close", aba, limit=LONG_S)
         until("all is at the bank", lambda: c.ask("shards", "show", A)["pending"]["entries"] == 0 and
               all(f["state"] == "uploaded" for f in c.ask("files", "list", A)["files"]), LONG_S, 0.5)
 
@@ -271,7 +275,8 @@ def prune():
             c.apply("retention: 90d\n")
             until("all is gone", lambda: not c.ask("transfers", "list", A, "--limit", 1)["transfers"], LONG_S, 2)
 
-        row = beside(c, B, act)
+        row = beside(c, B, act, calm_s=CALM_S)
+        same(len(c.ask("files", "list", B)["files"]), 1, "files of the neighbour")
     table(["payments that go"] + BESIDE, [[PRUNE] + row])
 
 

@@ -115,6 +115,7 @@ def main():
         led = time.monotonic() - begun
         cpu, memory = idle(c, QUIET_S)
         status, listed = takes(c, "status"), takes(c, "shards", "list")
+        page = takes(c, "shards", "list", "--limit", 100, "--from", sorted(numbers)[SHARDS // 2])
         killed, leaders = kill_one(c)
         restarted, accepted, again = map(statistics.median, zip(*(restart_all(c, numbers, i) for i in range(LOOKS))))
     print(f"{SHARDS} routing numbers on three nodes, on one machine with {os.cpu_count()} cores, load "
@@ -124,6 +125,7 @@ def main():
         ["until all are led", f"{led:.1f} s", ""],
         ["`status`", f"{status:.2f} s", "1 s"],
         ["`shards list`", f"{listed:.2f} s", "1 s"],
+        ["a page of 100 of that list", f"{page:.2f} s", "1 s"],
         ["an idle node, CPU", f"{cpu:.2f} % (without shards {cpu_none:.2f} %)", "1 %"],
         ["an idle node, memory", f"{memory:.0f} MiB (without shards {memory_none:.0f} MiB)", "100 MB"],
         [f"a node killed until its {leaders} shards are led again", f"{killed:.2f} s", "1 s"],
