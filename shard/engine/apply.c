@@ -280,8 +280,9 @@ static bool waits_for_flush(const struct group *g, uint64_t last)
     if (g->o.is_acted_on && writer_has_journal(g->o.writer) != NULL) {
         return true;
     }
-    if (g->raft.state == RAFT_LEADER && g->applied < g->ready_index) {
-        return true;
+    if (g->raft.state == RAFT_LEADER && g->applied < role_inherited(g) &&
+        writer_has_journal(g->o.writer) == NULL) {
+        return true; /* With a journal: apply_inherit(). */
     }
     for (const struct proposal *p = g->waiting.head; p != NULL && p->index <= last; p = p->next) {
         if (!p->is_early) {
@@ -338,6 +339,17 @@ void apply_start(struct group *g)
     memcpy(job->items, items, n * sizeof(struct apply_item));
     g->applying = job;
     group_job_submit(g, &job->base, size);
+}
+
+/* Once, and only when the last of them has run: a commit under way would hold up the one that counts. An heir's commit
+ * goes on during its election. */
+void apply_inherit(struct group *g)
+{
+    uint64_t last = role_inherited(g);
+    if (g->applied < last && g->ran >= last && g->flush_asked < last) {
+        g->flush_asked = last;
+        writer_flush(g->o.writer);
+    }
 }
 
 /* The lowest index a peer that answers may still be sent. */

@@ -159,10 +159,23 @@ uint64_t role_leader(const struct group *g)
     }
 }
 
+uint64_t role_inherited(const struct group *g)
+{
+    if (g->raft.state != RAFT_LEADER) {
+        return g->raft.state == RAFT_CANDIDATE && g->raft.candidate_state.disrupt_leader ? g->last_index : 0;
+    }
+    /* The cache has each entry until the store has applied it. */
+    const struct cache_entry *own = g->applied < g->ready_index ? cache_get(&g->cache, g->ready_index) : NULL;
+    return own != NULL && own->type == RAFT_BARRIER ? g->ready_index - 1 : g->ready_index;
+}
+
+/* Its own entry has run, so all entries before it are committed, and they were all that can be. Duties read the store,
+ * which must show their rows. A barrier has no rows: nobody waits for the store to commit it. */
 bool role_is_ready(const struct group *g)
 {
+    bool is_in_store = g->applied >= role_inherited(g) || FAULT_BUG("ready-before-rows");
     return !g->stopped && !g->rebuild.is_on && g->raft.state == RAFT_LEADER && g->ready_index != 0 &&
-           (g->applied >= g->ready_index || FAULT_BUG("ready-too-early"));
+           ((g->ran >= g->ready_index && is_in_store) || FAULT_BUG("ready-too-early"));
 }
 
 struct role role_now(const struct group *g)

@@ -207,6 +207,16 @@ void compare_look(struct group *g)
     }
 }
 
+/* Else the heir would learn it by an entry of its own term, and payments would wait for its store only then. */
+void compare_tell_heir(struct group *g)
+{
+    uint64_t heir = leads(g) ? raft_transferee(&g->raft) : 0;
+    if (heir != 0 && g->commit == g->last_index && g->heir_told < g->commit) {
+        g->heir_told = g->commit;
+        send(g, heir, COMPARE_QUESTION, &(struct state_at){.index = g->commit});
+    }
+}
+
 bool compare_has_rows(struct group *g, uint64_t node)
 {
     struct compare *c = &g->compare;
@@ -341,7 +351,10 @@ static void recv_answer(struct group *g, uint64_t from, const struct message_com
 bool compare_receive(struct group *g, uint64_t from, const struct message_compare *m)
 {
     if (m->term != g->raft.current_term) {
-        return false;
+        /* compare_tell_heir(), overtaken by the order to stand. An entry that was committed in any term stays so. */
+        return m->kind == COMPARE_QUESTION && m->term + 1 == g->raft.current_term &&
+               m->index_term <= m->term && role_inherited(g) == m->index && g->changes_count == 0 &&
+               !g->rebuild.is_on && learn_commit(g, m);
     }
     bool is_leader = g->raft.state == RAFT_LEADER;
     bool is_of_leader = !is_leader && role_leader(g) == from;

@@ -270,7 +270,9 @@ struct group {
     uint64_t loss_last, loss_term;
 
     /* Role. */
-    uint64_t ready_index; /* Applied up to here, a leader may act (I-8). */
+    uint64_t ready_index; /* A leader's first own entry: role_is_ready() (I-8). */
+    uint64_t heir_told;   /* In this term: its heir was told that the log is committed up to here. */
+    uint64_t flush_asked; /* In this term: the store was asked to commit the rows up to here. */
     struct role told;
     uint64_t elections;
 
@@ -322,6 +324,8 @@ bool peer_is_heard(const struct group *g, const struct peer *p);
 void proposal_push(struct proposal_list *list, struct proposal *p);
 struct proposal *proposal_pop(struct proposal_list *list);
 uint64_t role_leader(const struct group *g);
+/* The last entry whose rows a new leader must find in its store; 0: this replica is none, and no heir of one. */
+uint64_t role_inherited(const struct group *g);
 bool role_is_ready(const struct group *g);
 /* The voter that is furthest, of those with rows if there are any; of equals one that was
  * heard lately. 0: none. */
@@ -367,6 +371,8 @@ bool send_gather(struct group *g, const struct raft_message *rm);
 void send_hold(struct group *g, uint64_t peer, const struct message *m);
 /* Send, in order, what the gate lets through. */
 void send_held(struct group *g);
+/* Of a leader that was just elected: its first heartbeats carry its own entry. */
+void send_first_entry(struct group *g);
 void send_drop(struct group *g);
 
 /* --- sleep.c -------------------------------------------------------------- */
@@ -415,6 +421,8 @@ void compare_note(struct group *g, uint64_t index, uint64_t state);
 void compare_forget(struct group *g);
 /* true: the message says that entries up to its index are committed. */
 bool compare_receive(struct group *g, uint64_t from, const struct message_compare *m);
+/* Of a leader that hands over: tells its heir when the whole log is committed. */
+void compare_tell_heir(struct group *g);
 /* Of a leader that applied something, or heard a peer: is there something to ask? */
 void compare_look(struct group *g);
 /* Of a leader: has this peer shown rows that are equal to its own, in this term? If it was never asked, it is
@@ -455,6 +463,8 @@ void rebuild_end(struct group *g);
 
 /* What is committed to the machine, if nothing is on its way there. */
 void apply_start(struct group *g);
+/* Of a new leader, or an heir on its way there: has the store commit the rows that it inherits. */
+void apply_inherit(struct group *g);
 MUST_USE enum sg_err applied_row_put(struct rows *r, const struct applied_row *row);
 #define APPLIED_KEY_SIZE 9
 struct span applied_row_key(uint64_t place, uint8_t key[APPLIED_KEY_SIZE]);

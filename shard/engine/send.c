@@ -86,6 +86,19 @@ bool send_gather(struct group *g, const struct raft_message *rm)
     return true;
 }
 
+/* libraft probes each follower with an empty message, and sends the entry a round trip later. A follower that lacks the
+ * entry before it refuses either, and libraft takes an answer for more than it sent. */
+void send_first_entry(struct group *g)
+{
+    for (size_t i = 0; i < g->held_count; i++) {
+        struct message *m = &g->held[i].message;
+        if (m->kind == MESSAGE_APPEND_ENTRIES && m->append_entries.term == g->raft.current_term &&
+            m->append_entries.entries_count == 0 && m->append_entries.prev_log_index + 1 == g->ready_index) {
+            m->append_entries.entries_count = 1;
+        }
+    }
+}
+
 /* --- Out of it ------------------------------------------------------------------ */
 
 /* Entries of one AppendEntries: from the cache, older ones from a read transaction. */

@@ -38,6 +38,10 @@ static void follow_role(struct group *g, unsigned state, const struct role *befo
     bool is_new_term = before->term != g->raft.current_term;
     bool led = state == RAFT_LEADER;
     bool leads = g->raft.state == RAFT_LEADER;
+    if (is_new_term) {
+        g->heir_told = 0;
+        g->flush_asked = 0;
+    }
     if (led && (!leads || is_new_term)) {
         g->scope.term = before->term;
         logger_line(LOG_INFO, &g->scope, "leader.lost", "new_term=%llu", g->raft.current_term);
@@ -205,6 +209,7 @@ int turn_step(struct group *g, struct event *e)
     if (!g->stopped && g->writes != NULL && g->writes->base.job.size_bytes > PERSIST_SIZE_MAX_BYTES) {
         persist_submit(g);
     }
+    uint64_t elections = g->elections;
     int rv = g->stopped ? RAFT_SHUTDOWN : step(g, e);
     /* By libraft's commit index and not by ours, which may be ahead after a restart:
      * else the change would stay undecided for ever. */
@@ -217,6 +222,9 @@ int turn_step(struct group *g, struct event *e)
         if (turn_submit(g, cache_entry_new(g->raft.current_term, RAFT_BARRIER, data)) != 0) {
             g->ready_index = 0; /* A transfer is under way; tried again behind a later step. */
         }
+    }
+    if (g->elections != elections) {
+        send_first_entry(g);
     }
     group_later(g);
     return rv;
@@ -383,10 +391,12 @@ void turn_run(struct task *task)
     }
     if (!g->stopped) {
         read_ask(g);
+        compare_tell_heir(g);
         store_and_send(g);
     }
     if (!g->stopped) {
         apply_start(g);
+        apply_inherit(g);
         snapshot_take_maybe(g);
         snapshot_trim(g);
         install_sweep(g);

@@ -8,6 +8,8 @@
 #include "supervisor/verbs/verbs.h"
 
 #define TRANSFER_POLL_MS 2
+/* The outcome goes into the audit trail, for which each node commits its store: not during the heir's election. */
+#define TRANSFER_FIRST_POLL_MS 8
 
 /* --- One command -------------------------------------------------------------------------- */
 
@@ -495,7 +497,7 @@ static void transfer_try(struct task *t)
     err = obstacle != NULL ? SG_BUSY : group_transfer(g, to);
     if (err == SG_OK || (err == SG_BUSY && waits)) {
         c->task.run = err == SG_OK ? transfer_poll : transfer_try;
-        loop_after(c->lane->loop, &c->task, TRANSFER_POLL_MS);
+        loop_after(c->lane->loop, &c->task, err == SG_OK ? TRANSFER_FIRST_POLL_MS : TRANSFER_POLL_MS);
     } else if (obstacle != NULL) {
         transfer_outcome(c, obstacle, status.leader, status.term);
     } else if (err == SG_NOTLEADER) {

@@ -117,9 +117,12 @@ unsigned check_shard_in_name(const char *name)
     return SIM_SHARDS_MAX;
 }
 
+/* By the rows in its store. A barrier right behind these counts once it has run: it changes no row. */
 static bool has_applied_own(const struct truth *t, const struct group *g)
 {
-    uint64_t i = g->applied < t->commit ? g->applied : t->commit;
+    const struct cache_entry *next = g->ran > g->applied ? cache_get(&g->cache, g->applied + 1) : NULL;
+    uint64_t applied = g->applied + (next != NULL && next->type == RAFT_BARRIER);
+    uint64_t i = applied < t->commit ? applied : t->commit;
     while (i > 0 && (t->committed[i].hash == 0 || t->committed[i].term > g->told.term)) {
         i--;
     }

@@ -122,6 +122,99 @@ static void a_question_makes_the_store_commit(void **state)
     rig_free(r);
 }
 
+/* Node 2 leads term 1 and hands over entries 2 to 4, of which 1 is known to be committed. No time passes from here on. */
+static struct rig *told_to_stand(void)
+{
+    struct rig *r = opened();
+    struct message stand = {.kind = MESSAGE_TIMEOUT_NOW};
+    stand.timeout_now = (struct message_timeout_now){.term = 1, .last_log_index = 4, .last_log_term = 1};
+    rig_append(r, 2, 1, 1, 1, 1, ones, 3);
+    rig_run(r);
+    rig_receive(r, 2, &stand);
+    (void)test_loop_run(r->loop);
+    assert_int_equal(r->group->raft.state, RAFT_CANDIDATE);
+    return r;
+}
+
+static void tell_committed(struct rig *r, uint64_t index, uint64_t index_term)
+{
+    struct message m = {.kind = MESSAGE_COMPARE};
+    m.compare = (struct message_compare){
+        .kind = COMPARE_QUESTION, .term = 1, .index = index, .index_term = index_term};
+    rig_receive(r, 2, &m);
+    (void)test_loop_run(r->loop);
+}
+
+static void elect(struct rig *r)
+{
+    struct message vote = {.kind = MESSAGE_REQUEST_VOTE_RESULT};
+    vote.request_vote_result =
+        (struct message_request_vote_result){.version = 2, .term = 2, .vote_granted = true};
+    rig_forget_sent(r);
+    rig_receive(r, 2, &vote);
+    (void)test_loop_run(r->loop);
+    assert_true(rig_status(r).is_leader);
+}
+
+static void an_heir_commits_its_store_during_its_election(void **state)
+{
+    (void)state;
+    struct rig *r = told_to_stand();
+    tell_committed(r, 4, 0); /* Another entry than the one here. */
+    assert_int_equal(rig_status(r).commit_index, 1);
+    tell_committed(r, 4, 1);
+    assert_int_equal(rig_status(r).applied_index, 4);
+
+    test_loop_hold(r->loop, WORKER_COMMIT);
+    elect(r);
+    const struct message *first = rig_take(r, MESSAGE_APPEND_ENTRIES);
+    assert_int_equal(first->append_entries.prev_log_index, 4);
+    assert_int_equal(first->append_entries.entries_count, 1);
+    assert_false(rig_status(r).is_ready); /* I-8: not before its own entry is committed. */
+    rig_ack(r, 2, 2, 5);
+    (void)test_loop_run(r->loop);
+    assert_true(rig_status(r).is_ready);
+    assert_int_equal(rig_status(r).applied_index, 4);
+    test_loop_release(r->loop, WORKER_COMMIT);
+    rig_free(r);
+}
+
+/* Duties read the store, and not the memtable. */
+static void a_leader_is_not_ready_before_its_store_has_the_inherited_rows(void **state)
+{
+    (void)state;
+    struct rig *r = told_to_stand();
+    test_loop_hold(r->loop, WORKER_COMMIT);
+    elect(r);
+    rig_ack(r, 2, 2, 5);
+    (void)test_loop_run(r->loop);
+    assert_int_equal(rig_status(r).ran_index, 5);
+    assert_false(rig_status(r).is_ready);
+    test_loop_release(r->loop, WORKER_COMMIT);
+    (void)test_loop_run(r->loop);
+    assert_true(rig_status(r).is_ready);
+    rig_free(r);
+}
+
+static void a_leader_tells_its_heir_once_that_all_is_committed(void **state)
+{
+    (void)state;
+    struct rig *r = opened();
+    rig_lead(r);
+    uint64_t last = rig_status(r).last_index + 1;
+    assert_true(rig_propose(r));
+    assert_int_equal(group_transfer(r->group, 2), SG_OK);
+    (void)test_loop_run(r->loop);
+    assert_int_equal(rig_count_sent(r, MESSAGE_COMPARE), 0);
+    for (uint64_t node = 2; node <= 3; node++) {
+        rig_ack(r, node, rig_status(r).term, last);
+        (void)test_loop_run(r->loop);
+    }
+    assert_int_equal(rig_count_sent(r, MESSAGE_COMPARE), 1);
+    assert_int_equal(rig_take(r, MESSAGE_COMPARE)->compare.index, last);
+    rig_free(r);
+}
+
 struct ordered {
     struct proposal proposal;
     size_t *answered;
@@ -212,6 +305,9 @@ int main(void)
         cmocka_unit_test(what_was_told_of_is_written_into_a_damaged_log),
         cmocka_unit_test(answers_keep_their_order_beside_a_commit),
         cmocka_unit_test(a_question_makes_the_store_commit),
+        cmocka_unit_test(an_heir_commits_its_store_during_its_election),
+        cmocka_unit_test(a_leader_is_not_ready_before_its_store_has_the_inherited_rows),
+        cmocka_unit_test(a_leader_tells_its_heir_once_that_all_is_committed),
         cmocka_unit_test(an_apply_that_runs_again_ends_where_it_did),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
