@@ -606,8 +606,8 @@ paths:
     get:
       operationId: getShards
       tags: [cluster]
-      summary: The routing numbers, with leader and what is pending.
-      parameters: [{$ref: "#/components/parameters/node"}, {$ref: "#/components/parameters/unhealthy"}, {$ref: "#/components/parameters/from"}, {$ref: "#/components/parameters/shardsLimit"}]
+      summary: The routing numbers, with leader and what is pending. Without limit, all of them.
+      parameters: [{$ref: "#/components/parameters/node"}, {$ref: "#/components/parameters/unhealthy"}, {$ref: "#/components/parameters/from"}, {$ref: "#/components/parameters/limit"}]
       responses:
         "200": {$ref: "#/components/responses/Document"}
         "default": {$ref: "#/components/responses/Problem"}
@@ -740,7 +740,6 @@ components:
     sent: {name: sent, in: query, description: "As it goes to the bank.", schema: {type: boolean}}
     by: {name: by, in: query, description: "Whose acts.", schema: {type: string}}
     verb: {name: verb, in: query, description: "Which verb.", schema: {type: string}}
-    shardsLimit: {name: limit, in: query, description: "Rows of a page. Without it: all.", schema: {type: integer, minimum: 1}}
     since: {name: since, in: query, description: "From this time on.", schema: {type: string}}
     node: {name: node, in: query, description: "Led by this node.", schema: {type: string}}
     unhealthy: {name: unhealthy, in: query, description: "Only those with trouble.", schema: {type: boolean}}
