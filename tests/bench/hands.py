@@ -30,7 +30,7 @@ SHARDS = number("--shards", 400)
 LEADERS = number("--leaders", 1000)
 ROWS = number("--rows", 1_000_000)
 PRUNE = number("--prune", 1_000_000)
-CALM_S = number("--calm-s", 30)
+CALM_S = number("--calm-s", 10)
 ROUNDS = number("--rounds", 20)
 ONLY = value("--only", "transfer,move,replace,restore,shard,drain,status,prune", str).split(",")
 ASKERS = 4
@@ -79,16 +79,20 @@ def percentile(values, share):
     return sorted(values)[min(len(values) - 1, int(len(values) * share))]
 
 
-def beside(c, aba, act, calm_s=10):
+def beside(c, aba, act):
     """p50 and p99 of a neighbour's payments before and during act(), and how long that took."""
     with Payer(c, aba) as payer:
-        time.sleep(calm_s)  # The measurement itself.
+        time.sleep(CALM_S)  # The measurement itself.
         calm = payer.take()
         begun = time.monotonic()
         act()
         took = time.monotonic() - begun
         busy = payer.take()
     same(payer.failed, [], "payments that failed")
+    return compared(calm, busy, took)
+
+
+def compared(calm, busy, took):
     return [f"{took:.1f} s", f"{statistics.median(calm):.1f} / {percentile(calm, 0.99):.1f}",
             f"{statistics.median(busy):.1f} / {percentile(busy, 0.99):.1f}",
             f"{percentile(busy, 0.99) / percentile(calm, 0.99):.1f}"]
@@ -255,7 +259,8 @@ def status():
 
 
 def prune():
-    """The neighbour prunes nothing itself: its first file is still looked after, and keeps all that follows."""
+    """File by file, in turns with calm: a disk's own p99 changes by a factor of two within minutes. The neighbour prunes
+    nothing itself: its first file is still looked after, and keeps all that follows."""
     with Cluster() as c:
         for node in c.nodes:
             node.env["SHARDGATE_DAY_MS"] = str(DAY_MS)
@@ -271,13 +276,33 @@ def prune():
         until("all is at the bank", lambda: c.ask("shards", "show", A)["pending"]["entries"] == 0 and
               all(f["state"] == "uploaded" for f in c.ask("files", "list", A)["files"]), LONG_S, 0.5)
 
-        def act():
-            c.apply("retention: 90d\n")
-            until("all is gone", lambda: not c.ask("transfers", "list", A, "--limit", 1)["transfers"], LONG_S, 2)
+        def oldest():
+            """The file of the oldest payment that is there; None: all have gone."""
+            return next((t["file"] for t in c.ask("transfers", "list", A, "--limit", 1)["transfers"]), None)
 
-        row = beside(c, B, act, calm_s=CALM_S)
+        def prune_file(number):
+            """A file's own row goes first, and its payments follow whatever the retention is then."""
+            c.apply("retention: 90d\n")
+            until("the file has gone", lambda: number not in [f["id"] for f in c.ask("files", "list", A)["files"]], LONG_S, 0.5)
+            c.apply("retention: 3000d\n")
+            until("its payments have gone", lambda: oldest() != number, LONG_S, 2)
+
+        calm, busy, took = [], [], 0
+        with Payer(c, B) as payer:
+            while (number := oldest()) is not None:
+                payer.take()
+                time.sleep(CALM_S)  # The measurement itself.
+                calm.append(payer.take())
+                begun = time.monotonic()
+                prune_file(number)
+                took += time.monotonic() - begun
+                busy.append(payer.take())
+                print(f"file {number}: p99 {percentile(calm[-1], 0.99):.1f} ms before it, {percentile(busy[-1], 0.99):.1f} meanwhile",
+                      flush=True)
+        same(payer.failed, [], "payments that failed")
         same(len(c.ask("files", "list", B)["files"]), 1, "files of the neighbour")
-    table(["payments that go"] + BESIDE, [[PRUNE] + row])
+    print()
+    table(["payments that go"] + BESIDE, [[PRUNE] + compared(sum(calm, []), sum(busy, []), took)])
 
 
 def test_hands():
