@@ -356,6 +356,15 @@ static bool read_audit_export(struct yaml_reader *r, const struct yaml_node *roo
            yaml_fail(r, n->line, "audit_export: size: %u KiB at least", AUDIT_FILE_SIZE_MIN_BYTES >> 10);
 }
 
+static bool read_audit_dir(struct yaml_reader *r, const struct yaml_node *root, struct node_config *out)
+{
+    return copy_text(r, root, "audit_dir", false, out->audit_dir, sizeof out->audit_dir) &&
+           yaml_days(r, root, "audit_retention", RETENTION_MIN_DAYS, RETENTION_MAX_DAYS,
+                     &out->audit_retention_days) &&
+           (out->audit_retention_days == 0 || out->audit_dir[0] != '\0' ||
+            yaml_fail(r, root->line, "audit_retention is for the copies in an audit_dir: name that, too"));
+}
+
 static bool read_backup(struct yaml_reader *r, const struct yaml_node *root, struct backup_config *out)
 {
     static const char *const known[] = {"dir", "every", "keep", NULL};
@@ -511,41 +520,14 @@ static bool read_numbers(struct yaml_reader *r, const struct yaml_node *root, st
 
 static bool read_config(struct yaml_reader *r, const struct yaml_node *root, struct node_config *out)
 {
-    static const char *const known[] = {"cluster",
-                                        "node",
-                                        "data_dir",
-                                        "peer",
-                                        "client",
-                                        "http",
-                                        "nodes",
-                                        "lanes",
-                                        "own_lanes",
-                                        "secrets_dir",
-                                        "tls",
-                                        "trailing_entries",
-                                        "election_timeout",
-                                        "heartbeat",
-                                        "map_size",
-                                        "scrub_every",
-                                        "allowed_dirs",
-                                        "clock_tolerance",
-                                        "allowed_addresses",
-                                        "insecure",
-                                        "log",
-                                        "audit_dir",
-                                        "audit_export",
-                                        "traces",
-                                        "key_file",
-                                        "key_command",
-                                        "intake",
-                                        "metrics",
-                                        "backup",
-                                        "limits",
-                                        "join",
-                                        "zone",
-                                        "compat",
-                                        "achgateway",
-                                        NULL};
+    /* clang-format off */
+    static const char *const known[] = {
+        "cluster", "node", "data_dir", "peer", "client", "http", "nodes", "lanes", "own_lanes",
+        "secrets_dir", "tls", "trailing_entries", "election_timeout", "heartbeat", "map_size",
+        "scrub_every", "allowed_dirs", "clock_tolerance", "allowed_addresses", "insecure", "log",
+        "audit_dir", "audit_retention", "audit_export", "traces", "key_file", "key_command", "intake",
+        "metrics", "backup", "limits", "join", "zone", "compat", "achgateway", NULL};
+    /* clang-format on */
 
     if (!yaml_keys(r, root, "node configuration", known)) {
         return false;
@@ -554,8 +536,7 @@ static bool read_config(struct yaml_reader *r, const struct yaml_node *root, str
            copy_name(r, root, "node", out->node, sizeof out->node) &&
            copy_text(r, root, "data_dir", true, out->data_dir, sizeof out->data_dir) &&
            copy_text(r, root, "secrets_dir", false, out->secrets_dir, sizeof out->secrets_dir) &&
-           copy_text(r, root, "audit_dir", false, out->audit_dir, sizeof out->audit_dir) &&
-           copy_text(r, root, "peer", true, out->peer, sizeof out->peer) &&
+           read_audit_dir(r, root, out) && copy_text(r, root, "peer", true, out->peer, sizeof out->peer) &&
            address_is_good(r, yaml_get(root, "peer")->line, "peer", out->peer) &&
            read_allowed_dirs(r, root, out) && read_allowed_addresses(r, root, &out->allowed_addresses) &&
            read_clients(r, root, out) && read_http(r, root, out) &&

@@ -56,6 +56,7 @@ struct node_config {
     char data_dir[ADDRESS_SIZE_MAX + 1];
     char secrets_dir[ADDRESS_SIZE_MAX + 1];                    /* "" when absent. */
     char audit_dir[ADDRESS_SIZE_MAX + 1];                      /* "" when absent. */
+    uint32_t audit_retention_days;                             /* Of the copies there; 0: they stay. */
     char allowed_dirs[ALLOWED_DIRS_MAX][ADDRESS_SIZE_MAX + 1]; /* Where endpoints may lie. */
     size_t allowed_dirs_count;                                 /* 0: the key is absent. */
     struct networks allowed_addresses; /* Where endpoints' servers may be; none: anywhere. */

@@ -10,6 +10,7 @@
 
 #include "proto/base/logger.h"
 #include "proto/base/mem.h"
+#include "supervisor/daemon/audit_copies.h"
 #include "supervisor/daemon/backups.h"
 #include "supervisor/daemon/banks/bank_agent.h"
 #include "supervisor/daemon/certificates.h"
@@ -344,6 +345,7 @@ static bool node_make(struct daemon *d)
     if (err == SG_OK) {
         tell_unused_lanes(d);
         backups_begin(c, &options, d->node);
+        audit_copies_begin(c, &options);
     }
     keyring_wipe(key, sizeof key);
     return err == SG_OK || failed(d, c->data_dir, why);

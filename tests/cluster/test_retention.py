@@ -4,7 +4,7 @@ import os
 import subprocess
 
 from bank import Bank
-from harness import A, Cluster, check, main, same, settings, transfers, until
+from harness import A, B, Cluster, check, main, same, settings, transfers, until
 
 DAY_MS = 100  # Of `retention`, in programs that are built for tests: 90 days are 9 s.
 
@@ -18,6 +18,7 @@ def test_what_was_sent_goes_and_its_ids_stay():
         for node in c.nodes:
             node.env["SHARDGATE_DAY_MS"] = str(DAY_MS)
             c.settings["audit_dir"] = f"audit-{node.name}"
+            c.settings["audit_retention"] = "90d" if node is c.nodes[0] else "36500d"
             c.write_config(node)
             os.makedirs(os.path.join(c.dir, f"audit-{node.name}", "sent"))
         bank = Bank(c, A)
@@ -39,6 +40,14 @@ def test_what_was_sent_goes_and_its_ids_stay():
         # It has stood for its time, and stays until an archive has it.
         until("it waits for an export", lambda: any(a["kind"] == "retention" for a in c.ask("status")["attention"]), limit=60)
         same(c.run("files", "get", name).stdout, sent, "its bytes still")
+        # So does a copy, however old it is.
+        copied = os.path.join(c.dir, f"audit-{c.nodes[0].name}", "sent")
+        strangers = [f"{B}-000001-{name}", f"{A}-000002-{name}", "notes.txt"]  # Without a replica here; a later file.
+        for one in strangers:
+            open(os.path.join(copied, one), "wb").close()
+        for one in os.listdir(copied):
+            os.utime(os.path.join(copied, one), (1, 1))
+        same(len(os.listdir(copied)), 2 + len(strangers), "the copy, its record and the others")
         os.mkdir(os.path.join(c.dir, "archive"))
         made = c.ask("export", "--out", "archive/2026")
         same((made["files"], made["payments"]), (1, 700), "what the archive has")
@@ -59,7 +68,9 @@ def test_what_was_sent_goes_and_its_ids_stay():
         same(c.run("files", "get", name, *old, to=[]).stdout, sent, "its file")
         same(len(c.ask("transfers", "find", "--amount", f"{paid[7]['amount'] / 100:.2f}", "--trace", found["trace_number"], *old,
                        to=[])["transfers"]), 1, "what is found by amount and trace number")
-        for node in c.nodes:
+        c.nodes[0].wait_log("audit.pruned")
+        same(sorted(os.listdir(copied)), sorted(strangers), "what is left after the audit_retention")
+        for node in c.nodes[1:]:
             same(len(copies(c, node)), 1, f"copies in the audit_dir of {node.name}")
         again = {(row["outcome"], row["reason"].partition(": do not")[0]) for row in c.submit(paid)}
         same(again, {("rejected", "too old: this id was accepted before and paid, in file 1")}, "what came again")
