@@ -96,16 +96,50 @@ static int days_since(const char *text)
     return is_day ? (int)(time(NULL) / 86400 - day.n) : -1;
 }
 
-/* Whoever has not seen a leader fail lately does not know that the others take over. */
+/* The youngest drill of one kind, of all test shards. */
+struct rehearsed {
+    const char *check;
+    const char *what;          /* How its name begins; "": any drill. */
+    const char *verb, *advice; /* Before and behind a routing number. */
+};
+
+static void look_at_drill(struct cli *c, const struct cluster_settings *all, const struct rehearsed *r,
+                          json_t *rows)
+{
+    char aba[ABA_TEXT_SIZE] = "ABA";
+    int newest = -1;
+
+    for (size_t i = 0; i < all->shards_count; i++) {
+        char at[TIME_TEXT_SIZE];
+        if (all->shards[i].test &&
+            cli_last_drill(c, all->shards[i].routing_number, r->what, at) == CLI_DONE) {
+            int days = days_since(at);
+            newest = days >= 0 && (newest < 0 || days < newest) ? days : newest;
+            (void)aba_text(all->shards[i].routing_number, aba);
+        }
+    }
+    if (newest < 0 || newest >= DRILL_OLD_DAYS) {
+        add(rows, "WARN", "-", r->check,
+            arena_printf(&c->arena, "none within %d days: 'shardgate drill %s %s%s", DRILL_OLD_DAYS, r->verb,
+                         aba, r->advice));
+    } else {
+        add(rows, "OK", "-", r->check, arena_printf(&c->arena, "the last one was %d days ago", newest));
+    }
+}
+
+/* An operator who has not seen a leader fail lately does not know that the others take over; nor, without a restore, that
+ * backups are of any use. */
 static void look_at_drills(struct cli *c, json_t *rows)
 {
+    static const struct rehearsed kinds[] = {
+        {"drill", "", "leader-kill", "' shows whether the others take over"},
+        {"restore", "restore", "restore", " FILE' shows what a backup brings back"},
+    };
     const struct request r = {.kind = REQUEST_EXPORT};
     struct cluster_settings all;
     struct reply reply;
-    int newest = -1;
-    const char *test = NULL;
+    bool has_test = false;
     char why[640];
-    char text[256];
 
     if (cli_ask(c, &r, &reply) != SG_OK ||
         cluster_yaml_parse(reply.data, "export", &c->arena, &all, why, sizeof why) != SG_OK) {
@@ -114,27 +148,15 @@ static void look_at_drills(struct cli *c, json_t *rows)
         return;
     }
     for (size_t i = 0; i < all.shards_count; i++) {
-        char aba[ABA_TEXT_SIZE];
-        char at[TIME_TEXT_SIZE];
-        if (all.shards[i].test && cli_last_drill(c, all.shards[i].routing_number, at) == CLI_DONE) {
-            int days = days_since(at);
-            newest = days >= 0 && (newest < 0 || days < newest) ? days : newest;
-            test = arena_printf(&c->arena, "%s", aba_text(all.shards[i].routing_number, aba));
-        }
+        has_test = has_test || all.shards[i].test;
     }
-    if (test == NULL) {
+    if (!has_test) {
         add(rows, "WARN", "-", "drill",
             "no routing number is for tests, so nobody can see a leader fail on purpose: add one with 'test: "
             "true'");
-    } else if (newest < 0 || newest >= DRILL_OLD_DAYS) {
-        (void)snprintf(
-            text, sizeof text,
-            "none within %d days: 'shardgate drill leader-kill %s' shows whether the others take over",
-            DRILL_OLD_DAYS, test);
-        add(rows, "WARN", "-", "drill", text);
-    } else {
-        (void)snprintf(text, sizeof text, "the last one was %d days ago", newest);
-        add(rows, "OK", "-", "drill", text);
+    }
+    for (size_t i = 0; has_test && i < sizeof kinds / sizeof kinds[0]; i++) {
+        look_at_drill(c, &all, &kinds[i], rows);
     }
 }
 

@@ -509,9 +509,10 @@ enum cli_exit run_drill_history(struct cli *c)
     return cli_aba(c, c->args.words[0], &w.shard) ? tail(c, &w, &last) : CLI_USAGE;
 }
 
-enum cli_exit cli_last_drill(struct cli *c, struct aba shard, char time[TIME_TEXT_SIZE])
+enum cli_exit cli_last_drill(struct cli *c, struct aba shard, const char *what, char time[TIME_TEXT_SIZE])
 {
-    const struct wanted w = {.shard = shard, .kind = "alert", .begins = "drill: ", .tail = 1};
+    const struct wanted w = {
+        .shard = shard, .kind = "alert", .begins = arena_printf(&c->arena, "drill: %s", what), .tail = 1};
     json_t *found = json_array();
     uint64_t last;
     uint64_t left;
