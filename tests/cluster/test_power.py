@@ -107,7 +107,9 @@ def run(cuts, chance):
             until(f"{node.name} has its journals", lambda n=node: all(c.ask("nodes", "show", n.name)["journals"]))
         found = [cut_once(c, disks, ledger, chance) for _ in range(cuts)]
         c.run("windows", "close", A)
-        c.wait_files(A, "uploaded")
+        # So many cuts leave payments for several files.
+        until("all are in files at the bank", lambda: c.ask("shards", "show", A)["pending"]["entries"] == 0 and
+              all(f["state"] == "uploaded" for f in c.files(A)), every=0.1)
         ledger.settle(c, A, bank)
     return found
 
