@@ -196,9 +196,9 @@ class Ledger:
 class Payments(threading.Thread):
     """Submits batch after batch while a test does something else; each must have its answer."""
 
-    def __init__(self, cluster, ledger, aba, size=5):
+    def __init__(self, cluster, ledger, aba, size=5, apart_s=0):
         super().__init__()
-        self.cluster, self.ledger, self.aba, self.size = cluster, ledger, aba, size
+        self.cluster, self.ledger, self.aba, self.size, self.apart_s = cluster, ledger, aba, size, apart_s
         self.over = threading.Event()
         self.error = None
         self.sent = []
@@ -206,7 +206,7 @@ class Payments(threading.Thread):
 
     def run(self):
         try:
-            while not self.over.is_set():
+            while not self.over.wait(self.apart_s):
                 batch = transfers(self.aba, self.size)
                 begun = time.monotonic()
                 self.ledger.note(batch, self.cluster.submit(batch))

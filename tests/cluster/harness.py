@@ -35,6 +35,7 @@ import traceback
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BIN = os.environ.get("SHARDGATE_BIN_DIR", os.path.join(ROOT, "build", "test", "bin"))
 CARRIERS = os.environ.get("SHARDGATE_CARRIERS", "tcp,uv").split(",")  # Of the nodes in turn: NNG, libuv.
+PORTS = range(20000, 30000)  # A test that runs beside others sets a range of its own.
 LIMIT_S = 30
 LOG_LINES_SHOWN = 60
 
@@ -97,7 +98,7 @@ def _free_ports(count):
     may not listen yet."""
     ports = []
     while len(ports) < count:
-        port = random.randrange(20000, 30000)
+        port = random.choice(PORTS)
         with socket.socket() as s:
             s.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             try:
