@@ -21,8 +21,8 @@ POINTS = [
 ]
 # Those of the store and the engine come many times in one upload; at which
 # passage after the start of the node they strike.
-PASSAGES = [("journal.written", 12), ("writer.before_commit", 9), ("writer.committed", 11), ("engine.after-append", 12),
-            ("engine.before-apply", 10), ("engine.after-apply", 7)]
+PASSAGES = [("journal.before-write", 12), ("journal.written", 12), ("writer.before_commit", 9), ("writer.committed", 11),
+            ("engine.after-append", 12), ("engine.before-apply", 10), ("engine.after-apply", 7)]
 
 
 def submit_until_dead(c, ledger, victim):
