@@ -86,7 +86,8 @@ static void lay(void *arg)
 {
     struct sim *s = arg;
     char aba[ABA_TEXT_SIZE];
-    if (s->people.resting) {
+    /* A leader looks at so many names of a directory, and alerts when there are more (docs/bugs.md). */
+    if (s->people.resting || inbound_laid(s) >= BANK_LIST_MAX) {
         return;
     }
     struct laid *l = mem_zalloc(1, sizeof *l);
@@ -152,27 +153,47 @@ void inbound_check(struct rows_read *r)
     }
 }
 
-/* Is there one with these bytes that counts, and one with what is in it? */
-static bool is_fetched(struct sim *s, const struct laid *l)
+static bool has_bytes(const struct inbound_row *rows, size_t count, const struct sha256 *sha256)
 {
-    struct sim_host *h = rows_reference(s, l->shard);
+    size_t i = 0;
+    while (i < count && !(counts(&rows[i]) && is_equal(&rows[i].sha256, sha256))) {
+        i++;
+    }
+    return i < count;
+}
+
+/* What went after its retention was there; and a bank that went back to a backup may have lost it. */
+static bool is_owed(struct sim *s, const struct laid *l, unsigned shard)
+{
+    return l->shard == shard && s->plan.day_ms == 0 && l->is_whole && !bank_broke_its_word(s, l->bank);
+}
+
+/* The first file for this shard without a row of its bytes, or of what is in it; NULL: all are fetched. The rows are read
+ * once: there may be a thousand files, and this is asked again and again. */
+static const struct laid *first_unfetched(struct sim *s, unsigned shard)
+{
+    const struct laid *l = s->laid;
     struct inbound_row *rows = NULL;
-    struct rows_read r;
-    bool found = false, is_inside = false;
-    if (h == NULL || !rows_read_begin(&r, h, l->shard)) {
-        return false;
-    }
     struct settings settings;
-    /* The level may have been raised after the last configuration, which then could not ask for it. */
-    found = state_settings(&r.rows, 0, &r.arena, &settings) == SG_OK && settings.shard.inbound_count == 0;
-    size_t count = read_rows(&r, &rows);
-    for (size_t i = 0; i < count; i++) {
-        found = found || (counts(&rows[i]) && is_equal(&rows[i].sha256, &l->sha256));
-        is_inside = is_inside || (counts(&rows[i]) && is_equal(&rows[i].sha256, &l->inside));
+    struct rows_read r;
+
+    while (l != NULL && !is_owed(s, l, shard)) {
+        l = l->next;
     }
-    is_inside = is_inside || settings.shard.inbound_count == 0;
+    struct sim_host *h = l == NULL ? NULL : rows_reference(s, shard);
+    if (h == NULL || !rows_read_begin(&r, h, shard)) {
+        return l;
+    }
+    /* The level may have been raised after the last configuration, which then could not ask for it. */
+    bool is_unasked =
+        state_settings(&r.rows, 0, &r.arena, &settings) == SG_OK && settings.shard.inbound_count == 0;
+    size_t count = read_rows(&r, &rows);
+    while (l != NULL && (is_unasked || !is_owed(s, l, shard) ||
+                         (has_bytes(rows, count, &l->sha256) && has_bytes(rows, count, &l->inside)))) {
+        l = l->next;
+    }
     rows_read_end(&r);
-    return found && is_inside;
+    return l;
 }
 
 uint64_t inbound_laid(const struct sim *s)
@@ -186,9 +207,9 @@ uint64_t inbound_laid(const struct sim *s)
 
 bool inbound_is_fetched(struct sim *s, char *why, size_t why_size)
 {
-    for (const struct laid *l = s->laid; l != NULL; l = l->next) {
-        /* What went after its retention was there; and a bank that went back to a backup may have lost it. */
-        if (s->plan.day_ms == 0 && l->is_whole && !bank_broke_its_word(s, l->bank) && !is_fetched(s, l)) {
+    for (unsigned shard = 0; shard < s->plan.shards; shard++) {
+        const struct laid *l = first_unfetched(s, shard);
+        if (l != NULL) {
             (void)snprintf(why, why_size, "%s of bank %u was not fetched", l->name, l->bank);
             return false;
         }
