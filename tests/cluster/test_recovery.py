@@ -8,6 +8,7 @@ import shutil
 
 from bank import Bank, Ledger, Payments
 from harness import A, B, Cluster, check, main, same, settings, transfer, transfers, until
+from line import SlowLine
 
 
 def sent(bank):
@@ -120,7 +121,10 @@ def test_another_site():
         c.apply(settings(A))
         site = c.machine("s4", zone="site-b").start()
         site.wait_log("node.starting")
-        done = c.ask("nodes", "add", "s4", "--standby", "--address", site.peer, "--client", site.client)
+        way = SlowLine(int(site.peer.rpartition(":")[2]), delay_s=0.06)  # Each frame takes 30 ms to the other site.
+        c.watched.append(way)
+        done = c.ask("nodes", "add", "s4", "--standby", "--address", f"uv://127.0.0.1:{way.port}", "--client", site.client,
+                     "--timeout", "30s")
         same(done["state"], "done", "the addition")
         first = pay(c, files=1)
         last = transfer(A)
@@ -128,6 +132,7 @@ def test_another_site():
         same([r["role"] for r in c.ask("replica", "list", A)["replicas"] if r["node"] == "s4"], ["standby"], "its role")
         until("it has all", lambda: [s["behind_ms"] for s in c.ask("status")["standbys"]] == [0])
         c.hashes_equal(A)
+        check(way.count >= 3, "the nodes have not gone the long way")
 
         for node in c.nodes:
             node.kill()
