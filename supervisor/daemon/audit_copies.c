@@ -31,7 +31,7 @@ struct audit_copies {
 /* --- On a worker ------------------------------------------------------------------------------ */
 
 /* Of "<ABA>-<number>-<name>". false: the name is no copy's. */
-static bool name_parse(const char *name, struct aba *shard, uint64_t *file)
+static bool name_parse(const char *name, struct aba *shard, uint64_t *file, const char **file_name)
 {
     const size_t digits = ABA_TEXT_SIZE - 1;
     char *end = NULL;
@@ -41,23 +41,28 @@ static bool name_parse(const char *name, struct aba *shard, uint64_t *file)
         return false;
     }
     *file = strtoull(name + digits + 1, &end, 10);
+    *file_name = end + 1;
     return *file != 0 && *end == '-';
 }
 
-/* By the rows of any lane: rows that a move has left behind are older, and tell of fewer files. */
-static bool is_removed_here(const struct audit_copies *a, struct aba shard, uint64_t file)
+/* The name must be that file's, too: a copy may be of another cluster, or of this one before a restore.
+ * By the rows of any lane: rows that a move has left behind are older, and tell of fewer files. */
+static bool is_removed_here(const struct audit_copies *a, struct aba shard, uint64_t file,
+                            const char *file_name)
 {
     bool is_removed = false;
 
     for (size_t i = 0; i < a->lanes_count && !is_removed; i++) {
         struct counters_row counters;
+        uint64_t named = 0;
         struct kv_txn *txn;
         struct rows rows;
         if (kv_begin(a->lanes[i], false, &txn) != SG_OK) {
             continue; /* The copy stays until the next look. */
         }
         rows_init(&rows, a->lanes[i], txn, shard.n);
-        is_removed = state_counters(&rows, &counters) == SG_OK && file <= counters.removed_file;
+        is_removed = state_counters(&rows, &counters) == SG_OK && file <= counters.removed_file &&
+                     state_file_number(&rows, span_str(file_name), &named) == SG_OK && named == file;
         rows_release(&rows);
         kv_abort(a->lanes[i], txn);
     }
@@ -94,9 +99,11 @@ static void work_run(struct work *w)
         struct stat st;
         struct aba shard;
         uint64_t file;
-        if ((suffix == NULL || strcmp(suffix, RECORD) != 0) && name_parse(e->d_name, &shard, &file) &&
+        const char *file_name;
+        if ((suffix == NULL || strcmp(suffix, RECORD) != 0) &&
+            name_parse(e->d_name, &shard, &file, &file_name) &&
             fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode) &&
-            st.st_mtim.tv_sec < a->before_ms / 1000 && is_removed_here(a, shard, file)) {
+            st.st_mtim.tv_sec < a->before_ms / 1000 && is_removed_here(a, shard, file, file_name)) {
             remove_copy(a, dirfd(dir), e->d_name);
         }
     }

@@ -19,6 +19,8 @@ def test_what_was_sent_goes_and_its_ids_stay():
             node.env["SHARDGATE_DAY_MS"] = str(DAY_MS)
             c.settings["audit_dir"] = f"audit-{node.name}"
             c.settings["audit_retention"] = "90d" if node is c.nodes[0] else "36500d"
+            if node is c.nodes[2]:
+                del c.settings["audit_retention"]  # For ever.
             c.write_config(node)
             os.makedirs(os.path.join(c.dir, f"audit-{node.name}", "sent"))
         bank = Bank(c, A)
@@ -40,9 +42,9 @@ def test_what_was_sent_goes_and_its_ids_stay():
         # It has stood for its time, and stays until an archive has it.
         until("it waits for an export", lambda: any(a["kind"] == "retention" for a in c.ask("status")["attention"]), limit=60)
         same(c.run("files", "get", name).stdout, sent, "its bytes still")
-        # So does a copy, however old it is.
+        # Old copies go later with the file; those of other shards, numbers or names do not.
         copied = os.path.join(c.dir, f"audit-{c.nodes[0].name}", "sent")
-        strangers = [f"{B}-000001-{name}", f"{A}-000002-{name}", "notes.txt"]  # Without a replica here; a later file.
+        strangers = [f"{B}-000001-{name}", f"{A}-000002-{name}", f"{A}-000001-{name}.bak", "notes.txt"]
         for one in strangers:
             open(os.path.join(copied, one), "wb").close()
         for one in os.listdir(copied):
