@@ -507,7 +507,7 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define BANK_READ_MAX_BYTES (64u << 10) /* Of a small file of the bank's. */
 #define BANK_PART_MAX_BYTES (4u << 20)  /* Of a larger one, read at once. */
 #define ACK_LOOK_MS 30000               /* Acknowledgement files are looked for this often. */
-#define BANK_LIST_MAX 1024              /* Names in one answer of an endpoint, */
+#define BANK_LIST_MAX 1024              /* Names in one page of a directory at an endpoint, */
 #define BANK_VISITS_MAX 100000          /* and those that are looked at for it. */
 #define BANK_FAILURES_MAX 8             /* Of one endpoint, kept to be shown. */
 #define PROBES_AT_ONCE 64               /* That no file waits for, of a node; further ones begin */

@@ -39,6 +39,7 @@ void inbound_stop(struct inbound *k)
         errand_free(k->errand);
     }
     bytes_release(&k->watched);
+    mem_free(k->passes);
     *k = (struct inbound){.env = k->env, .timer = k->timer};
 }
 
@@ -52,6 +53,7 @@ void errand_send(struct inbound_errand *x, enum bank_op op, void (*done)(struct 
                                        .endpoint = &x->settings->s.endpoint,
                                        .place = BANK_INBOUND,
                                        .dir = d->dir,
+                                       .after = span_str(x->pass.after.text),
                                        .from = x->from,
                                        .max_bytes = BANK_PART_MAX_BYTES,
                                        .done = done};
@@ -84,13 +86,22 @@ bool errand_is_back(struct inbound_errand *x)
     return false;
 }
 
+static void errand_leave(struct inbound_errand *x, uint64_t next_ms)
+{
+    struct inbound *k = x->owner;
+    CHECK(k->errand == x);
+    k->due_ms[x->dir] = loop_now_ms(k->env->loop) + next_ms;
+    k->errand = NULL;
+    errand_free(x);
+    duty_wake(k->env, DUTY_INBOUND);
+}
+
 /* why, which may lie in x: it came to nothing. NULL: all went well, and the directory is due in so long. */
 static void errand_end(struct inbound_errand *x, const char *why, uint64_t next_ms)
 {
     struct inbound *k = x->owner;
     struct log_scope scope = duty_scope(k->env);
     uint32_t *failures = &k->failures[x->dir];
-    CHECK(k->errand == x);
     *failures = why != NULL ? *failures + 1 : 0;
     if (why != NULL) {
         next_ms = duty_backoff_ms(k->env, *failures);
@@ -102,10 +113,7 @@ static void errand_end(struct inbound_errand *x, const char *why, uint64_t next_
                        "what the bank has for us can't be fetched, or not be taken away there: %s", why);
         duty_alert(k->env, 0, text);
     }
-    k->due_ms[x->dir] = loop_now_ms(k->env->loop) + next_ms;
-    k->errand = NULL;
-    errand_free(x);
-    duty_wake(k->env, DUTY_INBOUND);
+    errand_leave(x, next_ms);
 }
 
 void errand_put_off(struct inbound_errand *x, const char *why)
@@ -115,11 +123,12 @@ void errand_put_off(struct inbound_errand *x, const char *why)
 
 void errand_refused(struct inbound_errand *x, const struct bank_request *r)
 {
-    (void)snprintf(x->why, sizeof x->why, "%s", r->text[0] != '\0' ? r->text : bank_answer_name(r->answer));
+    (void)snprintf(x->pass.why, sizeof x->pass.why, "%s",
+                   r->text[0] != '\0' ? r->text : bank_answer_name(r->answer));
     if (r->answer == BANK_FAILED || r->answer == BANK_EXISTS) {
         errand_next(x);
     } else {
-        errand_put_off(x, x->why);
+        errand_put_off(x, x->pass.why);
     }
 }
 
@@ -213,7 +222,13 @@ static bool is_listed(const struct inbound_errand *x, const char *name)
     return i < x->names_count;
 }
 
-/* Those of this directory that the bank has no more are forgotten. true: some may be still in a moment. */
+static bool is_in_page(const struct inbound_errand *x, const struct inbound_watch *w)
+{
+    return w->dir == x->dir && strcmp(w->name, x->pass.after.text) > 0 &&
+           (!x->has_more || strcmp(w->name, x->names[x->names_count - 1].text) <= 0);
+}
+
+/* Those of this page that the bank has no more are forgotten. true: some may be still in a moment. */
 static bool watch_go_on(const struct inbound_errand *x)
 {
     struct inbound *k = x->owner;
@@ -222,8 +237,9 @@ static bool watch_go_on(const struct inbound_errand *x)
     size_t left = 0;
     bool is_soon = false;
     for (size_t i = 0; i < count; i++) {
-        if (all[i].name[0] != '\0' && (all[i].dir != x->dir || is_listed(x, all[i].name))) {
-            bool is_moving = all[i].dir == x->dir && errand_still_ms(x, &all[i]) < errand_wait_ms(x);
+        bool is_here = is_in_page(x, &all[i]);
+        if (all[i].name[0] != '\0' && (!is_here || is_listed(x, all[i].name))) {
+            bool is_moving = is_here && errand_still_ms(x, &all[i]) < errand_wait_ms(x);
             is_soon = is_soon || is_moving;
             all[left++] = all[i];
         }
@@ -360,10 +376,23 @@ void errand_look(struct inbound_errand *x)
 
 /* --- One directory -------------------------------------------------------------------------------------------- */
 
-static void directory_done(struct inbound_errand *x)
+/* A directory has failed or not, and is due soon or not, by all of its pages. */
+static void page_done(struct inbound_errand *x)
 {
-    uint64_t next_ms = watch_go_on(x) ? errand_wait_ms(x) : (uint64_t)errand_dir(x)->every_ms;
-    errand_end(x, x->why[0] != '\0' ? x->why : NULL, next_ms);
+    struct inbound *k = x->owner;
+    x->pass.is_soon = watch_go_on(x) || x->pass.is_soon;
+    if (x->has_more) {
+        k->passes = k->passes != NULL ? k->passes : mem_zalloc(INBOUNDS_MAX, sizeof *k->passes);
+        k->passes[x->dir] = x->pass;
+        k->passes[x->dir].after = x->names[x->names_count - 1];
+        errand_leave(x, 0);
+        return;
+    }
+    if (k->passes != NULL) {
+        k->passes[x->dir] = (struct inbound_pass){.is_soon = false};
+    }
+    uint64_t next_ms = x->pass.is_soon ? errand_wait_ms(x) : (uint64_t)errand_dir(x)->every_ms;
+    errand_end(x, x->pass.why[0] != '\0' ? x->pass.why : NULL, next_ms);
 }
 
 void errand_next(struct inbound_errand *x)
@@ -376,7 +405,7 @@ void errand_next(struct inbound_errand *x)
     } else if (++x->at < x->names_count) {
         errand_look(x);
     } else {
-        directory_done(x);
+        page_done(x);
     }
 }
 
@@ -397,12 +426,13 @@ static void listed(struct bank_request *r)
             "an inbound directory of the bank holds more files than are looked at: have old ones removed, or "
             "set its 'after' to delete or move");
     }
+    x->has_more = r->has_more && !FAULT_BUG("first-page-only");
     x->names = r->names;
     x->names_count = r->names_count;
     r->names = NULL;
     r->names_count = 0;
     if (x->names_count == 0) {
-        directory_done(x);
+        page_done(x);
     } else {
         errand_look(x);
     }
@@ -417,6 +447,9 @@ static struct inbound_errand *errand_new(struct inbound *k, size_t dir)
     x->term = k->env->term;
     x->settings = duty_settings_ref(k->env);
     x->dir = dir;
+    if (k->passes != NULL && dir != INBOUND_BY_HAND) {
+        x->pass = k->passes[dir];
+    }
     k->errand = x;
     return x;
 }
@@ -474,6 +507,8 @@ void inbound_look(struct inbound *k)
         k->due_ms[INBOUND_BY_HAND] = e->has_inbound ? 0 : UINT64_MAX;
         memset(k->failures, 0, sizeof k->failures);
         bytes_clear(&k->watched);
+        mem_free(k->passes);
+        k->passes = NULL;
     }
     /* What is here already comes first: a directory with thousands of files is due again when it was looked through. */
     size_t next = INBOUND_BY_HAND;

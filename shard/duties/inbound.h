@@ -4,6 +4,8 @@
  * then, and brings every file that is new into the log (shard/state/inbound.h says what counts as new).
  * One thing is under way at a time: a request to the bank, a command, or a look at rows.
  *
+ * - A directory is listed in pages, an errand each. Other directories get their turn between two pages, and a line that
+ *   breaks costs one page, so the last name of a large directory is reached.
  * - A file that may still be written is left alone: its size and its time must have been the same for
  *   INBOUND_STILL_MS. It is read twice, for its SHA-256 and for its bytes, and what is stored in the end must
  *   have that SHA-256: one that changed between two parts is no file.
@@ -22,6 +24,7 @@
 #include "shard/upload/bank.h"
 
 struct inbound_errand;
+struct inbound_pass;
 
 /* The place behind the directories: files that come by hand. */
 #define INBOUND_BY_HAND INBOUNDS_MAX
@@ -33,6 +36,7 @@ struct inbound {
     uint64_t version;                    /* Of the settings that the following is about. By directory: */
     uint64_t due_ms[INBOUNDS_MAX + 1];   /* it is looked into next at this time of the loop's clock, */
     uint32_t failures[INBOUNDS_MAX + 1]; /* and so many looks in a row came to nothing. */
+    struct inbound_pass *passes;         /* By directory, too; NULL until one has had a second page. */
     struct bytes watched;                /* struct inbound_watch: files that are not still yet. */
     bool is_full_told, is_cut_told;      /* People know: no room for more; more files than are looked at. */
 };

@@ -1,4 +1,4 @@
-/* One look into a directory of the bank's, file by file. For inbound.c and inbound_fetch.c only. */
+/* One look into a page of a directory of the bank's, file by file. For inbound.c and inbound_fetch.c only. */
 #ifndef SHARD_DUTIES_INBOUND_ERRAND_H
 #define SHARD_DUTIES_INBOUND_ERRAND_H
 
@@ -17,6 +17,13 @@ struct inbound_watch {
     bool is_half;      /* So it was read, and it ended in the middle. */
 };
 
+/* How far the pages of one directory have come. */
+struct inbound_pass {
+    struct bank_name after;   /* The last name of the pages that are done; "": the first page is next. */
+    bool is_soon;             /* A file in those pages may be still in a moment. */
+    char why[BANK_TEXT_SIZE]; /* The bank refused something of a file in those pages; "": not so. */
+};
+
 struct inbound_errand {
     struct inbound *owner;
     uint64_t term;
@@ -25,9 +32,10 @@ struct inbound_errand {
     struct bank_request request;
     struct work work;
     size_t dir;               /* Place in settings, or INBOUND_BY_HAND. */
-    char why[BANK_TEXT_SIZE]; /* The bank refused something of one of the files; "": not so. */
-    struct bank_name *names;  /* The bank's files there, */
+    struct inbound_pass pass; /* Up to this page; its why includes this page. */
+    struct bank_name *names;  /* The bank's files in this page, */
     size_t names_count, at;   /* and the one at hand. */
+    bool has_more;            /* Another page follows. */
 
     /* Of that one: */
     uint64_t size_bytes;

@@ -212,7 +212,7 @@ static void listed(struct bank_request *r)
     struct ack_call *c = CONTAINER_OF(r, struct ack_call, request);
     struct acks *k = c->acks;
     size_t count = r->answer == BANK_OK ? r->names_count : 0;
-    bool is_cut = r->answer == BANK_OK && r->is_cut;
+    bool is_cut = r->answer == BANK_OK && (r->is_cut || r->has_more);
     k->env->outstanding_count--;
     if (count > 0) {
         (void)snprintf(c->found, sizeof c->found, "%s", r->names[0].text);

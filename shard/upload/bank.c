@@ -81,25 +81,8 @@ void bank_list_begin(struct bank_request *r)
 {
     r->names = NULL;
     r->names_count = 0;
+    r->has_more = false;
     r->is_cut = false;
-}
-
-bool bank_list_add(struct bank_request *r, struct span name)
-{
-    struct bank_name found;
-    if (!is_name(name) || !matches(r->name, span_cstr(name, found.text, sizeof found.text))) {
-        return true;
-    }
-    if (r->names_count == BANK_LIST_MAX) {
-        r->is_cut = true;
-        return false;
-    }
-    if ((r->names_count & (r->names_count - 1)) == 0) { /* Full at each power of two. */
-        size_t room = r->names_count > 0 ? 2 * r->names_count : 1;
-        r->names = mem_realloc(r->names, room * sizeof *r->names);
-    }
-    r->names[r->names_count++] = found;
-    return true;
 }
 
 static int by_text(const void *a, const void *b)
@@ -112,6 +95,31 @@ void bank_list_end(struct bank_request *r)
     if (r->names_count > 1) {
         qsort(r->names, r->names_count, sizeof *r->names, by_text);
     }
+    if (r->names_count > BANK_LIST_MAX) {
+        r->names_count = BANK_LIST_MAX;
+        r->has_more = true;
+    }
+}
+
+/* Servers list in no order, so a page is known only behind the last name. Until then two pages are kept at most. */
+void bank_list_add(struct bank_request *r, struct span name)
+{
+    struct bank_name found;
+    if (!is_name(name) || span_cmp(name, r->after) <= 0 ||
+        !matches(r->name, span_cstr(name, found.text, sizeof found.text))) {
+        return;
+    }
+    if (r->names_count == 2 * (size_t)BANK_LIST_MAX) {
+        bank_list_end(r);
+    }
+    if (r->has_more && by_text(&found, &r->names[BANK_LIST_MAX - 1]) > 0) {
+        return;
+    }
+    if ((r->names_count & (r->names_count - 1)) == 0) { /* Full at each power of two. */
+        size_t room = r->names_count > 0 ? 2 * r->names_count : 1;
+        r->names = mem_realloc(r->names, room * sizeof *r->names);
+    }
+    r->names[r->names_count++] = found;
 }
 
 void bank_list_drop(struct bank_request *r)

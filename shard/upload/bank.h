@@ -26,8 +26,9 @@ enum bank_op {
                  * was acknowledged; nothing is read back, since the bank may have taken it already. What is
                  * known to be half is removed: BANK_DOUBT. */
     BANK_KEYS,   /* What is the server to be known by? Asked without logging in, and compared with nothing. */
-    BANK_LIST,   /* The files in place whose names match name, in which "*" stands for any characters. */
-    BANK_READ,   /* A part of a file, from and max_bytes say which. Not there: BANK_ABSENT. */
+    BANK_LIST, /* The files in place whose names match name, in which "*" stands for any characters: one page of
+                 * them, the first names behind after. */
+    BANK_READ,    /* A part of a file, from and max_bytes say which. Not there: BANK_ABSENT. */
     BANK_ENCRYPT, /* Data as the endpoint's bank wants it (its gpg settings), by the keys of this node. The
                    * server is not asked. Each time other bytes come out. */
     BANK_UNPACK, /* Data that came from the bank, encrypted for us or an archive: content is what is in it, as
@@ -83,6 +84,7 @@ struct bank_request {
     enum bank_place to_place;
     char to_name[BANK_NAME_SIZE];
     struct span dir, to_dir; /* Of the places INBOUND and TAKEN. */
+    struct span after;       /* LIST: the last name of the page before; empty: the first page. */
     uint64_t from;           /* READ: bytes before the part that is wanted, */
     uint32_t max_bytes;      /* and so many at most, up to BANK_PART_MAX_BYTES; 0: BANK_READ_MAX_BYTES. */
     struct span data;        /* CREATE, ENCRYPT. */
@@ -116,9 +118,11 @@ struct bank_request {
      * no names that are longer than BANK_NAME_SIZE or hold anything unprintable. */
     struct bank_name *names;
     size_t names_count;
+    bool has_more;        /* LIST: another page follows the last of names. */
     struct bytes keys;    /* KEYS, BANK_OK: a line each; the receiver's to release. */
     struct bytes content; /* READ, ENCRYPT, BANK_OK; the receiver's to release. */
-    bool is_cut; /* LIST: there may be more, which another pattern finds. READ: the file is longer. */
+    bool
+        is_cut; /* LIST: the directory was not read to its end (BANK_VISITS_MAX). READ: the file is longer. */
     char text[BANK_TEXT_SIZE]; /* For people: what was tried, what the bank said. */
     void *impl_data;           /* The implementation's. */
 };
@@ -196,10 +200,10 @@ struct bank {
     void *impl;
 };
 
-/* For those who answer BANK_LIST: begin, add each name that the server has, and end, which
- * leaves the list in order. false: enough was seen. After another answer than BANK_OK: drop. */
+/* For those who answer BANK_LIST: begin, add each name that the server has, in any order, and end, which
+ * leaves the page in order. After another answer than BANK_OK: drop. */
 void bank_list_begin(struct bank_request *r);
-MUST_USE bool bank_list_add(struct bank_request *r, struct span name);
+void bank_list_add(struct bank_request *r, struct span name);
 void bank_list_end(struct bank_request *r);
 void bank_list_drop(struct bank_request *r);
 

@@ -6,9 +6,10 @@ import threading
 
 import sshd
 from bank import Bank
-from harness import A, B, Cluster, check, main, same, until
+from harness import A, B, Cluster, check, main, same, settings, until
 from vsftpd import Vsftpd
 
+PAGE_NAMES = 1024  # BANK_LIST_MAX
 STEP_S = 0.2  # Between two parts of a file that is written slowly: ten times less than it must be still.
 
 
@@ -75,6 +76,20 @@ def test_banks_at_work():
             until("the bank's copies are gone", lambda d=desk: [n for n in os.listdir(d.place) if n[0] != "."] == [])
             same(stored(c, aba), sorted(desk.whole), "each content once, and no other")
         check(not c.troubles(), f"nothing for a person to do: {c.troubles()}")
+
+
+def test_more_files_than_a_page():
+    """A bank that keeps all files: today's file stands behind more names than one listing has."""
+    with Cluster() as c:
+        place = os.path.join(Bank(c, A).dir, "outbox")
+        os.makedirs(place)
+        for name, text in [(f"a{i:04}", "") for i in range(PAGE_NAMES + 1)] + [("z", "today\n")]:
+            with open(os.path.join(place, name), "w", encoding="ascii") as f:
+                f.write(text)
+        c.start()
+        c.run("upgrade", "finalize")
+        c.apply(settings(A, more={"inbound": f"[{{dir: {place}, kind: acks, after: keep, every: 1s}}]"}))
+        until("today's file is here", lambda: stored(c, A) == ["today\n"])
 
 
 if __name__ == "__main__":

@@ -33,7 +33,8 @@ static void take_name(void *arg, struct span name, bool is_dir)
     static struct bank_request r = {.name = "*"};
     (void)arg;
     (void)is_dir;
-    if (!bank_list_add(&r, name)) {
+    bank_list_add(&r, name);
+    if (r.has_more) {
         bank_list_drop(&r);
     }
 }

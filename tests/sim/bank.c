@@ -10,6 +10,8 @@
 #include "proto/base/mem.h"
 #include "tests/sim/bank.h"
 
+#define SHORT_PAGE_NAMES 7
+
 struct errand {
     struct sim_host *host;
     struct sim_lane *lane;
@@ -267,14 +269,19 @@ static void do_remove(struct errand *e)
 static void do_list(struct errand *e)
 {
     memcpy(e->list.name, e->name, sizeof e->name);
+    e->list.after = span_bytes(&e->data);
     bank_list_begin(&e->list);
     for (const struct bank_file *f = e->bank->files; f != NULL; f = f->next) {
-        if (f->place == e->place && !bank_list_add(&e->list, span_str(f->name))) {
-            e->is_cut = true;
-            break;
+        if (f->place == e->place) {
+            bank_list_add(&e->list, span_str(f->name));
         }
     }
     bank_list_end(&e->list);
+    /* Few seeds lay out a whole page of files, so every other seed has short pages. */
+    if (e->place == BANK_INBOUND && e->bank->sim->plan.seed % 2 == 0 && e->list.names_count > SHORT_PAGE_NAMES) {
+        e->list.names_count = SHORT_PAGE_NAMES;
+        e->list.has_more = true;
+    }
     e->answer = BANK_OK;
 }
 
@@ -370,6 +377,7 @@ static void errand_answer(void *arg)
     if (r->answer == BANK_OK) {
         r->names = e->list.names;
         r->names_count = e->list.names_count;
+        r->has_more = e->list.has_more;
         bank_list_begin(&e->list); /* They are the sender's now. */
     }
     if (r->answer == BANK_OK && (e->op == BANK_READ || bank_is_of_node(e->op))) {
@@ -471,7 +479,7 @@ void bank_travel(struct sim_lane *l, struct bank_request *r, struct bank_errand 
     } else if (r->op == BANK_UNPACK) {
         bank_unpack(r->data, &e->data);
     } else {
-        bytes_append_span(&e->data, r->data);
+        bytes_append_span(&e->data, r->op == BANK_LIST ? r->after : r->data);
     }
     /* Its address is on no list of the bank's, or it has no keys for it. */
     bool is_unlisted = p->bank_lost == h->index + 1 ||

@@ -86,8 +86,7 @@ static void lay(void *arg)
 {
     struct sim *s = arg;
     char aba[ABA_TEXT_SIZE];
-    /* A leader looks at so many names of a directory, and alerts when there are more (docs/bugs.md). */
-    if (s->people.resting || inbound_laid(s) >= BANK_LIST_MAX) {
+    if (s->people.resting) {
         return;
     }
     struct laid *l = mem_zalloc(1, sizeof *l);

@@ -73,6 +73,7 @@ struct world {
     struct world_file taken[WORLD_TAKEN_MAX]; /* By the bank. */
     size_t taken_count;
     bool is_bank_quick; /* Takes what appears at once. */
+    size_t page_names;  /* A list has so many names at most; 0: BANK_LIST_MAX. */
     bool is_list_cut;   /* A directory holds more than is looked at. */
     /* A rename that a power loss at the server would undo; the bank does not see
      * it before it is flushed (what no client can close is not tested here). */

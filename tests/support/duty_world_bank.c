@@ -202,10 +202,14 @@ static enum bank_answer run_list(struct world *w, struct bank_request *r)
     bank_list_begin(r);
     for (size_t i = 0; i < WORLD_FILES_MAX; i++) {
         if (w->files[i].place == place_in(r, r->place)) {
-            CHECK(bank_list_add(r, span_str(w->files[i].name)));
+            bank_list_add(r, span_str(w->files[i].name));
         }
     }
     bank_list_end(r);
+    if (w->page_names != 0 && r->names_count > w->page_names) {
+        r->names_count = w->page_names;
+        r->has_more = true;
+    }
     r->is_cut = w->is_list_cut;
     return BANK_OK;
 }

@@ -48,7 +48,9 @@ static enum bank_answer bank_run(struct node_world *w, struct bank_request *r)
     case BANK_LIST:
         bank_list_begin(r);
         for (size_t i = 0; i < STORED_MAX; i++) {
-            CHECK(w->stored[i].place != r->place || bank_list_add(r, span_str(w->stored[i].name)));
+            if (w->stored[i].place == r->place) {
+                bank_list_add(r, span_str(w->stored[i].name));
+            }
         }
         bank_list_end(r);
         return BANK_OK;

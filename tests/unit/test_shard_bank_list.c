@@ -45,7 +45,7 @@ static void test_names(void **state)
         struct bank_request r = {.op = BANK_LIST};
         (void)snprintf(r.name, sizeof r.name, "%s", rows[i].pattern);
         bank_list_begin(&r);
-        assert_true(bank_list_add(&r, span_str(rows[i].name)));
+        bank_list_add(&r, span_str(rows[i].name));
         bank_list_end(&r);
         if ((r.names_count == 1) != rows[i].is_in) {
             fail_msg("%s: \"%s\" with \"%s\"", rows[i].reason, rows[i].name, rows[i].pattern);
@@ -54,34 +54,46 @@ static void test_names(void **state)
     }
 }
 
-static void test_limits(void **state)
+/* Whatever order the server has, pages have each name once, ascending. */
+static void test_pages(void **state)
 {
     (void)state;
-    struct bank_request r = {.op = BANK_LIST, .name = "*"};
-    char name[BANK_NAME_SIZE + 1];
-    bank_list_begin(&r);
-    for (int i = BANK_LIST_MAX; i > 0; i--) {
-        (void)snprintf(name, sizeof name, "%06d", i);
-        assert_true(bank_list_add(&r, span_str(name)));
+    enum { STEP = 7919 }; /* A prime: its multiples meet every number once. */
+    const int counts[] = {BANK_LIST_MAX, BANK_LIST_MAX + 1, 2 * BANK_LIST_MAX + 1, 5 * BANK_LIST_MAX};
+    for (size_t c = 0; c < sizeof counts / sizeof counts[0]; c++) {
+        char name[BANK_NAME_SIZE + 1];
+        struct bank_name after = {""};
+        int seen = 0;
+        for (bool has_more = true; has_more;) {
+            struct bank_request r = {.op = BANK_LIST, .name = "*", .after = span_str(after.text)};
+            bank_list_begin(&r);
+            for (int i = 0; i < counts[c]; i++) {
+                (void)snprintf(name, sizeof name, "%06d", i * STEP % counts[c]);
+                bank_list_add(&r, span_str(name));
+            }
+            memset(name, 'x', BANK_NAME_SIZE);
+            bank_list_add(&r, span_of(name, BANK_NAME_SIZE)); /* Too long to be asked for. */
+            bank_list_end(&r);
+            assert_in_range(r.names_count, 1, BANK_LIST_MAX);
+            for (size_t i = 0; i < r.names_count; i++) {
+                (void)snprintf(name, sizeof name, "%06d", seen++);
+                assert_string_equal(r.names[i].text, name);
+            }
+            has_more = r.has_more;
+            assert_int_equal(has_more, seen < counts[c]);
+            assert_false(r.is_cut);
+            after = r.names[r.names_count - 1];
+            bank_list_drop(&r);
+            assert_null(r.names);
+        }
     }
-    memset(name, 'x', BANK_NAME_SIZE);
-    assert_true(bank_list_add(&r, span_of(name, BANK_NAME_SIZE))); /* Too long to be asked for. */
-    assert_false(r.is_cut);
-    assert_false(bank_list_add(&r, span_str("more")));
-    assert_true(r.is_cut);
-    bank_list_end(&r);
-    assert_int_equal(r.names_count, BANK_LIST_MAX);
-    assert_string_equal(r.names[0].text, "000001");
-    assert_string_equal(r.names[1].text, "000002");
-    bank_list_drop(&r);
-    assert_null(r.names);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_names),
-        cmocka_unit_test(test_limits),
+        cmocka_unit_test(test_pages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -469,6 +469,28 @@ static void test_the_first_by_hand_and_new_settings(void **state)
     world_free(w);
 }
 
+/* Files that stay at the bank hide none behind them. A file in a later page is still as soon as one in the first. */
+static void test_more_files_than_a_page(void **state)
+{
+    (void)state;
+    for (int deletes = 0; deletes < 2; deletes++) {
+        struct world *w = world_with_inbound(deletes, NULL);
+        char name[8];
+        w->page_names = 3;
+        for (int i = 10; i < 20; i++) {
+            (void)snprintf(name, sizeof name, "R%d", i);
+            world_put(w, BANK_INBOUND, name, name);
+        }
+        (void)world_elect(w);
+        world_run(w, MINUTE_MS / 2);
+        assert_int_equal(world_events(w, "inbound.stored"), 10);
+        world_put(w, BANK_INBOUND, "R0", "in the first page, while the last page has nothing new");
+        world_run(w, MINUTE_MS);
+        assert_int_equal(world_events(w, "inbound.stored"), 11);
+        world_free(w);
+    }
+}
+
 /* --- The tests see what they should ------------------------------------------------------------- */
 
 static void test_planted_bugs_are_found(void **state)
@@ -505,6 +527,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_copy_stays_goes_or_moves),
         cmocka_unit_test(test_a_majority_first),
+        cmocka_unit_test(test_more_files_than_a_page),
         cmocka_unit_test(test_one_that_grows),
         cmocka_unit_test(test_one_from_before_all_time),
         cmocka_unit_test(test_the_same_again),

@@ -69,7 +69,8 @@ static void test_list(void **state)
     }
     r = list(&e, BANK_STAGING, "*");
     assert_int_equal(r.names_count, BANK_LIST_MAX);
-    assert_true(r.is_cut);
+    assert_true(r.has_more);
+    assert_false(r.is_cut);
     bank_list_drop(&r);
     test_dir_remove(&dir);
 }

@@ -111,7 +111,8 @@ static void test_list(void **state)
     q = ask(&r, BANK_LIST, BANK_DROP, "*.ack");
     assert_text(q, BANK_OK, "");
     assert_int_equal(q.names_count, BANK_LIST_MAX);
-    assert_true(q.is_cut);
+    assert_true(q.has_more);
+    assert_false(q.is_cut);
     bank_list_drop(&q);
     rig_release(&r);
 }

@@ -54,11 +54,13 @@ void directory_list(struct bank_request *r, int in, const char *path)
 
     bank_list_begin(r);
     if (dir != NULL) {
-        while ((errno = 0, e = readdir(dir)) != NULL && seen++ < BANK_VISITS_MAX &&
-               (!is_listed(fd, e) || bank_list_add(r, span_str(e->d_name)))) {
+        while ((errno = 0, e = readdir(dir)) != NULL && seen++ < BANK_VISITS_MAX) {
+            if (is_listed(fd, e)) {
+                bank_list_add(r, span_str(e->d_name));
+            }
         }
         err = e == NULL ? errno : 0;
-        r->is_cut |= e != NULL;
+        r->is_cut = e != NULL;
         (void)closedir(dir);
     } else if (fd >= 0) {
         (void)close(fd);

@@ -382,13 +382,12 @@ struct list {
     struct ftp_names names;
     struct bank_request *request;
     size_t size_bytes;
-    bool is_full;
 };
 
 static void list_take(void *arg, struct span name)
 {
     struct list *x = arg;
-    x->is_full = x->is_full || !bank_list_add(x->request, name);
+    bank_list_add(x->request, name);
 }
 
 static bool list_part(void *arg, struct span part)

@@ -125,10 +125,7 @@ static void do_rename(const struct visit *v)
 
 static void add_name(void *names, const char *name)
 {
-    struct bank_request *r = names;
-    if (!r->is_cut) {
-        r->is_cut = !bank_list_add(r, span_str(name));
-    }
+    bank_list_add(names, span_str(name));
 }
 
 static void do_list(const struct visit *v)

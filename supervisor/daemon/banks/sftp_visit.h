@@ -15,7 +15,6 @@ struct sftp_visit {
     char staging[PATH_SIZE_MAX + 1];
     char drop[PATH_SIZE_MAX + 1];
     unsigned seen_count; /* LIST: names, whether they match or not. */
-    bool is_full;
 };
 
 void sftp_visit_answer(struct bank_request *r, enum bank_answer a, const char *text);

@@ -277,9 +277,10 @@ static void do_remove(struct sftp_visit *w)
 static void list_take(void *arg, struct span name, bool is_dir)
 {
     struct sftp_visit *w = arg;
-    w->seen_count++;
-    w->is_full =
-        w->is_full || (!is_dir && !bank_list_add(w->request, name)) || w->seen_count >= BANK_VISITS_MAX;
+    w->request->is_cut = ++w->seen_count > BANK_VISITS_MAX;
+    if (!is_dir) {
+        bank_list_add(w->request, name);
+    }
 }
 
 static void do_list(struct sftp_visit *w)
@@ -289,9 +290,8 @@ static void do_list(struct sftp_visit *w)
     enum sftp_status status = sftp_open_dir(w->s, sftp_visit_dir(w, r->place), &h);
     if (status == SFTP_OK) {
         bank_list_begin(r);
-        while (!w->is_full && (status = sftp_read_dir(w->s, &h, list_take, w)) == SFTP_OK) {
+        while (!r->is_cut && (status = sftp_read_dir(w->s, &h, list_take, w)) == SFTP_OK) {
         }
-        r->is_cut = w->is_full;
         if (sftp_close(w->s, &h) == SFTP_BROKEN) {
             status = SFTP_BROKEN;
         }
