@@ -184,6 +184,15 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Document"}
         "default": {$ref: "#/components/responses/Problem"}
+  /v1/limits/{aba}:
+    get:
+      operationId: getLimitsAba
+      tags: [payments]
+      summary: "How much of its limits of exposure each originator has used."
+      parameters: [{$ref: "#/components/parameters/aba"}, {$ref: "#/components/parameters/stale"}]
+      responses:
+        "200": {$ref: "#/components/responses/Document"}
+        "default": {$ref: "#/components/responses/Problem"}
   /v1/return-rates/{aba}:
     get:
       operationId: getReturnRatesAba
@@ -779,6 +788,8 @@ components:
         index: {type: integer, description: Log index of the first acceptance.}
         line: {type: integer, description: Where it stands in the content.}
         reason: {type: string}
+        rule: {type: string, description: "Of one that is rejected: the rule of 'ach check' that it would break, or payment."}
+        field: {type: string, description: The key that is wrong.}
         state: {type: string, enum: [cancelled, abandoned, held], description: "It folded and is not paid, or it waits until somebody lets it go."}
         note: {type: string}
         next_window:

@@ -138,7 +138,8 @@
     X(REQUEST_BACKUP_RESTORE, "backup restore")           \
     X(REQUEST_RESTORE_PIECE, "backup piece")              \
     X(REQUEST_REPLICA_STATE, "replica state")             \
-    X(REQUEST_APPLY_CHECK, "config check")
+    X(REQUEST_APPLY_CHECK, "config check")                \
+    X(REQUEST_LIMITS_SHOW, "limits show")
 
 #define REQUEST_ENUM(name, text) name,
 enum request_kind { REQUEST_TABLE(REQUEST_ENUM) REQUEST_KINDS };

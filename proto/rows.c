@@ -151,6 +151,9 @@ static const struct wire_field ledger_fields[] = {
     {10, WIRE_ONE, LEDGER_AT(held), 1, 1, &money_message},
     {11, WIRE_ONE, LEDGER_AT(returned), 1, 1, &money_message},
     {12, WIRE_ONE, LEDGER_AT(requeued), 1, 1, &money_message},
+    {13, WIRE_U64, LEDGER_AT(quarantined.count), 0, UINT64_MAX},
+    {14, WIRE_I64, LEDGER_AT(quarantined.debit), 0, INT64_MAX},
+    {15, WIRE_I64, LEDGER_AT(quarantined.credit), 0, INT64_MAX},
 };
 
 #define COUNTERS_AT(member) offsetof(struct counters_row, member)
@@ -192,7 +195,9 @@ static const struct wire_field counters_fields[] = {
     {36, WIRE_I64, COUNTERS_AT(held.debit), 0, INT64_MAX},
     {37, WIRE_I64, COUNTERS_AT(held.credit), 0, INT64_MAX},
     {38, WIRE_U64, COUNTERS_AT(term), 0, UINT64_MAX},
-    {39, WIRE_U64, COUNTERS_AT(quarantined_count), 0, UINT64_MAX},
+    {39, WIRE_U64, COUNTERS_AT(quarantined.count), 0, UINT64_MAX},
+    {40, WIRE_I64, COUNTERS_AT(quarantined.debit), 0, INT64_MAX},
+    {41, WIRE_I64, COUNTERS_AT(quarantined.credit), 0, INT64_MAX},
     {60, WIRE_U64, COUNTERS_AT(inbound_count), 0, UINT64_MAX},
     {61, WIRE_U64, COUNTERS_AT(inbound_bytes), 0, UINT64_MAX},
     {70, WIRE_U64, COUNTERS_AT(returned.count), 0, UINT64_MAX},

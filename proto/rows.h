@@ -378,11 +378,11 @@ struct counters_row {
     uint64_t removed_sealed_count, removed_cancelled_count;
     struct cents removed_sealed_debit, removed_cancelled_debit;
     struct cents removed_sealed_credit, removed_cancelled_credit;
-    struct money held;          /* Of those pending: in states HELD and QUARANTINED, */
-    uint64_t quarantined_count; /* and how many of them in the latter. */
-    uint64_t term;              /* Of the newest command that changed anything; 0: of before it was noted. */
-    uint64_t inbound_count;     /* Number of the newest inbound_row; 0: there was none. */
-    uint64_t inbound_bytes;     /* Sum of their kept_bytes. */
+    struct money held;        /* Of those pending: in states HELD and QUARANTINED, */
+    struct money quarantined; /* and those in the latter. */
+    uint64_t term;            /* Of the newest command that changed anything; 0: of before it was noted. */
+    uint64_t inbound_count;   /* Number of the newest inbound_row; 0: there was none. */
+    uint64_t inbound_bytes;   /* Sum of their kept_bytes. */
     /* Of those sealed: that came back, and (of these) whose rows were removed. */
     struct money returned, removed_returned;
     uint64_t items_count;      /* Number of the newest item_row; 0: there was none. */
@@ -397,7 +397,7 @@ struct ledger_row {
     uint64_t quarter; /* Of an hour, since 1970. */
     uint64_t index;   /* Of that command. */
     uint64_t next_file;
-    struct money accepted, pending, sealed, cancelled, abandoned, held, returned, requeued;
+    struct money accepted, pending, sealed, cancelled, abandoned, held, quarantined, returned, requeued;
 };
 
 struct event_field {

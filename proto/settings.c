@@ -305,6 +305,7 @@ static const struct wire_field shard_fields[] = {
     {52, WIRE_MANY, SHARD_AT(inbound), 0, INBOUNDS_MAX, &inbound_settings_message, SHARD_AT(inbound_count)},
     {53, WIRE_SPANS, SHARD_AT(refuse_after), 0, REFUSE_AFTER_MAX, .beside = SHARD_AT(refuse_after_count)},
     {54, WIRE_MANY, SHARD_AT(ack_forms), 0, ACK_FORMS_MAX, &ack_form_message, SHARD_AT(ack_forms_count)},
+    {55, WIRE_U32, SHARD_AT(inbound_strict), 0, SLIPS_ALL},
     {60, WIRE_U32, SHARD_AT(return_rates[RATE_UNAUTHORIZED]), 0, RATE_MAX},
     {61, WIRE_U32, SHARD_AT(return_rates[RATE_ADMINISTRATIVE]), 0, RATE_MAX},
     {62, WIRE_U32, SHARD_AT(return_rates[RATE_OVERALL]), 0, RATE_MAX},

@@ -316,6 +316,17 @@ enum inbound_kind {
 const char *inbound_kind_name(enum inbound_kind k); /* "auto" "returns" "reconciliation" "incoming" "acks" */
 
 /* A directory of the shard's endpoint that the bank puts them into. */
+/* Where a bank's file may be wrong and still say plainly what it means. Bits are stored: append only. */
+enum inbound_slip {
+    SLIP_LENGTH = 1,       /* Lines without the blanks at their ends. */
+    SLIP_LINE_END = 2,     /* No line ends. */
+    SLIP_BLOCKING = 4,     /* No filler up to a block of ten records. */
+    SLIP_TRACE = 8,        /* An addenda's trace number is not its entry's. */
+    SLIP_CHARACTERS = 16,  /* A code in lower case. */
+    SLIP_CHECK_DIGIT = 32, /* Of the bank that the entry goes to. */
+    SLIPS_ALL = 63
+};
+
 struct inbound_settings {
     struct span dir;
     enum inbound_kind kind;
@@ -419,9 +430,12 @@ struct shard_settings {
     enum unknown_policy made_for;
     struct inbound_settings *inbound;
     size_t inbound_count;
+    uint32_t inbound_strict; /* enum inbound_slip: those that are not forgiven. */
     struct ack_form *ack_forms;
     size_t ack_forms_count;
-    uint32_t line; /* Of the text that it was read from; 0: of none. Not encoded. */
+    struct span
+        stream_originator; /* After stream_take(): the only one that the stream matches, or empty. Not encoded. */
+    uint32_t line;         /* Of the text that it was read from; 0: of none. Not encoded. */
 };
 
 /* Do any of its rules know receivers again? */

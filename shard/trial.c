@@ -8,6 +8,7 @@
 #include "proto/command.h"
 #include "shard/ach/admit.h"
 #include "shard/ach/validate.h"
+#include "shard/ach/window.h"
 #include "shard/duties/sealing.h"
 #include "shard/state/state.h"
 #include "shard/state/store.h"
@@ -85,9 +86,10 @@ static enum sg_err apply(struct trial *t, struct command *c, char *why, size_t w
 
 /* --- Life -------------------------------------------------------------------------------------- */
 
-/* As if that many files had been made earlier on that day. */
-static enum sg_err use_modifiers(struct trial *t, unsigned count)
+/* As if files had been made earlier: they have used modifiers of that day, and trace numbers. */
+static enum sg_err use_numbers(struct trial *t, const struct trial_options *o)
 {
+    struct counters_row counters;
     struct kv_txn *txn;
     struct rows rows;
     struct digester digester;
@@ -98,7 +100,12 @@ static enum sg_err use_modifiers(struct trial *t, unsigned count)
     digester_init(&digester);
     rows_init(&rows, &t->kv, txn, t->group);
     rows.digester = &digester;
-    err = store_put_modifiers(&rows, zone_local(t->zone, t->at_ms).day, (UINT64_C(1) << count) - 1);
+    err = store_put_modifiers(&rows, zone_local(t->zone, t->at_ms).day, (UINT64_C(1) << o->files_today) - 1);
+    err = err == SG_OK ? store_get_counters(&rows, &counters) : err;
+    if (err == SG_OK && o->first_trace != 0) {
+        counters.next_trace = o->first_trace;
+        err = store_put_counters(&rows, &counters);
+    }
     rows_release(&rows);
     if (err != SG_OK) {
         kv_abort(&t->kv, txn);
@@ -107,7 +114,7 @@ static enum sg_err use_modifiers(struct trial *t, unsigned count)
     return kv_commit(&t->kv, txn);
 }
 
-/* Nobody lets a payment go here, and nobody knows receivers or what came before: it has no holds, no rules and no
+/* Nobody lets a payment go here, and nobody knows receivers or what came before: it has no holds, no screening, no rules and no
  * limits of exposure. SG_INVALID: apply says what is wrong with them. */
 static enum sg_err take_settings(struct trial *t, struct span wanted, struct bytes *out)
 {
@@ -120,8 +127,30 @@ static enum sg_err take_settings(struct trial *t, struct span wanted, struct byt
     t->settings.shard.hold_when_count = 0;
     t->settings.shard.refuse_after_count = 0;
     t->settings.shard.exposure_count = 0;
+    t->settings.shard.screening = (struct screening_settings){.way.url = SPAN_NONE};
     settings_encode(&t->settings, out);
     t->settings.level = LEVEL_MAX;
+    return SG_OK;
+}
+
+static enum sg_err choose_window(struct trial *t, const char *name, char *why, size_t why_size)
+{
+    const struct shard_settings *s = &t->settings.shard;
+    struct day day = zone_local(t->zone, t->at_ms).day;
+    for (size_t i = 0; i < s->windows_count; i++) {
+        bool closes =
+            window_is_day(&t->settings, day) && window_close_ms(&t->settings, t->zone, day, i) == t->at_ms;
+        if (name != NULL ? span_is(s->windows[i].name, name) : closes) {
+            (void)span_cstr(s->windows[i].name, t->window, sizeof t->window);
+            return SG_OK;
+        }
+    }
+    if (name != NULL) {
+        (void)snprintf(why, why_size, "this routing number has no window %s", name);
+        return SG_INVALID;
+    }
+    t->is_manual = true;
+    (void)snprintf(t->window, sizeof t->window, "M1");
     return SG_OK;
 }
 
@@ -136,8 +165,6 @@ enum sg_err trial_new(const struct trial_options *o, struct trial **out, char *w
     t->group = o->routing_number.n;
     t->zone = o->zone;
     t->at_ms = o->at_ms;
-    t->is_manual = o->window == NULL;
-    (void)snprintf(t->window, sizeof t->window, "%s", o->window == NULL ? "M1" : o->window);
     t->arena = ARENA_INIT;
     enum sg_err taken = take_settings(t, o->settings, &encoded);
     struct command settings = {.kind = COMMAND_SETTINGS, .settings = {.encoded = span_bytes(&encoded)}};
@@ -145,9 +172,8 @@ enum sg_err trial_new(const struct trial_options *o, struct trial **out, char *w
     err = err == SG_OK ? apply(t, &settings, why, why_size) : err;
     err = err == SG_OK ? taken : err;
     bytes_release(&encoded);
-    if (err == SG_OK && o->files_today > 0) {
-        err = use_modifiers(t, o->files_today);
-    }
+    err = err == SG_OK ? choose_window(t, o->window, why, why_size) : err;
+    err = err == SG_OK ? use_numbers(t, o) : err;
     if (err != SG_OK) {
         trial_free(t);
         return err;
@@ -326,4 +352,20 @@ enum sg_err trial_close(struct trial *t, void (*found)(void *impl, const struct 
     err = err == SG_OK ? seal_all(t, why, why_size) : err;
     err = err == SG_OK ? show_files(t, &last, why, why_size) : err;
     return err == SG_OK ? count_left(t, left_count) : err;
+}
+
+enum sg_err trial_find(struct trial *t, struct span id, uint64_t *file, uint32_t *trace)
+{
+    struct duty_read r;
+    struct arena a = ARENA_INIT;
+    struct transfer_row row = {.file = 0};
+    enum sg_err err = duty_read_begin(&r, &t->kv, t->group);
+    if (err == SG_OK) {
+        err = state_transfer_by_id(&r.rows, id, &a, &row);
+        duty_read_end(&r);
+    }
+    *file = row.file;
+    *trace = row.trace;
+    arena_release(&a);
+    return err;
 }

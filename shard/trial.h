@@ -12,13 +12,15 @@ struct trial_options {
     struct span settings;    /* settings_encode(); borrowed for the call. */
     const struct zone *zone; /* Of the shard; borrowed until trial_free(). */
     int64_t at_ms;           /* Unix time of the cut-off, and of everything else. */
-    const char *window;      /* Its name; NULL: one outside of the schedule. */
-    unsigned files_today;    /* So many files of that day went before: their modifiers are used. */
+    const char
+        *window; /* Its name; NULL: the one that closes at at_ms, or else one outside of the schedule. */
+    uint32_t first_trace; /* Up to TRACE_SEQUENCE_MAX; 0: 1. */
+    unsigned files_today; /* So many files of that day went before: their modifiers are used. */
 };
 
 struct trial;
 
-/* SG_INVALID: the settings are refused, why says over what. */
+/* SG_INVALID: the settings are refused or have no such window, why says over what. */
 MUST_USE enum sg_err trial_new(const struct trial_options *o, struct trial **out, char *why, size_t why_size);
 void trial_free(struct trial *t);
 
@@ -37,5 +39,7 @@ struct trial_file {
  * the call. left_count: accepted ones that are due another day. SG_INVALID: a file can't be made, why. */
 MUST_USE enum sg_err trial_close(struct trial *t, void (*found)(void *impl, const struct trial_file *file),
                                  void *impl, uint64_t *left_count, char *why, size_t why_size);
+/* Afterwards, of an accepted transfer. *file: the found() that had it, from 1; 0: it goes with a later window. */
+MUST_USE enum sg_err trial_find(struct trial *t, struct span id, uint64_t *file, uint32_t *trace);
 
 #endif

@@ -83,8 +83,8 @@ foreach(script IN LISTS cluster_scripts)
         LABELS ${kind} TIMEOUT 300 RESOURCE_LOCK cluster SKIP_RETURN_CODE 77 COST 960
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir}")
 endforeach()
-# These two judge no times and flush little, so they may run beside another one.
-set_tests_properties(cluster_verbs cluster_documents PROPERTIES RESOURCE_LOCK "" COST 100)
+# These judge no times and flush little, so they may run beside another one.
+set_tests_properties(cluster_verbs cluster_documents cluster_build PROPERTIES RESOURCE_LOCK "" COST 100)
 set_tests_properties(cluster_kills PROPERTIES TIMEOUT 900 COST 1000)
 
 # ThreadSanitizer, over what uses threads: those unit tests and one cluster. Its

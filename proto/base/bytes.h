@@ -22,6 +22,9 @@ struct bytes {
 };
 
 #define SPAN_NONE ((struct span){NULL, 0})
+/* Printing spans. */
+#define SPAN_FMT "%.*s"
+#define SPAN_ARG(s) (int)(s).n, (s).n > 0 ? (const char *)(s).p : ""
 #define BYTES_NONE ((struct bytes){NULL, 0, 0})
 
 static inline struct span span_of(const void *p, size_t n)

@@ -347,6 +347,7 @@
 #define ACH_RECORD_SIZE 94
 #define PASSED_RECORDS_SIZE (2ul * ACH_RECORD_SIZE) /* transfer.records */
 #define ACH_BLOCKING_FACTOR 10
+#define MICRO_ENTRY_MAX_CENTS 99 /* Of a credit with ACCTVERIFY. */
 #define FILE_LINES_DEFAULT 10000
 #define FILE_LINES_MAX 1000000 /* As many records as a batch can count, and 95 MB. */
 #define FILE_CENTS_MAX 999999999999ll
@@ -405,15 +406,17 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define EVENT_FIELDS_MAX 12
 
 /* --- Retention ------------------------------------------------------------ */
-#define RETENTION_DAYS 2557         /* Seven years; Nacha's rules ask for six. */
-#define RETENTION_MIN_DAYS 90       /* A receiver may say for 60 days that a debit was not authorized. */
-#define RETENTION_MAX_DAYS 36525    /* A hundred years. */
-#define HOLD_RULES_MAX 16           /* Rules of a shard that hold payments. */
-#define RECEIVERS_A_DAY_MAX 1000000 /* Payments to one of them. */
-#define REFUSE_AFTER_MAX 32         /* Codes of returns that shut an account. */
-#define EXPOSURES_MAX 16            /* Limits of a shard, */
-#define EXPOSURE_DAYS_MAX 31        /* over so many days. */
-#define HOLDS_MAX 16                /* Of a shard and its windows, at once, */
+#define RETENTION_DAYS 2557 /* Seven years; Nacha's rules ask for six. */
+#define RETENTION_MIN_DAYS \
+    100 /* From its upload, a trace stays known for 60 banking days after settlement. */
+#define AUDIT_RETENTION_MIN_DAYS 90
+#define RETENTION_MAX_DAYS 36525            /* A hundred years. */
+#define HOLD_RULES_MAX 16                   /* Rules of a shard that hold payments. */
+#define RECEIVERS_A_DAY_MAX 1000000         /* Payments to one of them. */
+#define REFUSE_AFTER_MAX 32                 /* Codes of returns that shut an account. */
+#define EXPOSURES_MAX 16                    /* Limits of a shard, */
+#define EXPOSURE_DAYS_MAX 31                /* over so many days. */
+#define HOLDS_MAX 16                        /* Of a shard and its windows, at once, */
 #define HOLD_DEFAULT_MS (4ll * 3600 * 1000) /* for so long unless people say, */
 #define HOLD_MAX_MS (31ll * 86400 * 1000)   /* and at most. */
 #define STEERING_DEFAULT_MS HOLD_DEFAULT_MS /* The same of drains, pins and the pause. */
@@ -578,19 +581,21 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define RETURNS_EVERY_MS 3                   /* so often, while there are more; */
 #define RETURNS_AT_ONCE 8                    /* so many such commands are under way. */
 #define REQUEUE_MEMBERS 300                  /* Payments of a rejected file, put back by one command; */
-#define REQUEUE_ENTRIES 200                  /* so many can be named, when it is not all of them. */
-#define LINKS_MAX 100                        /* Files that are told beside one, whose payments they have. */
-#define ITEM_REASON_SIZE 3                   /* "R03" */
-#define RETURNS_LOOK_BYTES (1u << 20)        /* Of such a file, read for one command. */
-#define RATE_DAYS 60                         /* Over which return rates are counted, */
-#define RATE_RETURNS_MIN 3                   /* and from how many returns on people hear of one. */
-#define RATE_MAX 10000                       /* A limit of them: 100 %. */
-#define ACK_FORMS_MAX 4                      /* Texts of a shard's bank that settings describe: */
-#define ACK_LINES_MAX 8                      /* lines of one that say something, */
-#define ACK_WORDS_MAX 16                     /* words for one outcome, */
-#define ACK_PATTERN_SIZE_MAX 200             /* and characters of either. */
-#define ACK_TEXT_MAX_BYTES (256u << 10)      /* Of such a text, which one command applies, */
-#define ACK_ANSWERS_MAX 200                  /* and files that it is about. */
+#define INBOUND_TROUBLE_MS \
+    (4ll * 86400000)        /* status shows a failed or rejected file so long: over a long weekend. */
+#define REQUEUE_ENTRIES 200 /* so many can be named, when it is not all of them. */
+#define LINKS_MAX 100       /* Files that are told beside one, whose payments they have. */
+#define ITEM_REASON_SIZE 3  /* "R03" */
+#define RETURNS_LOOK_BYTES (1u << 20)   /* Of such a file, read for one command. */
+#define RATE_DAYS 60                    /* Over which return rates are counted, */
+#define RATE_RETURNS_MIN 3              /* and from how many returns on people hear of one. */
+#define RATE_MAX 10000                  /* A limit of them: 100 %. */
+#define ACK_FORMS_MAX 4                 /* Texts of a shard's bank that settings describe: */
+#define ACK_LINES_MAX 8                 /* lines of one that say something, */
+#define ACK_WORDS_MAX 16                /* words for one outcome, */
+#define ACK_PATTERN_SIZE_MAX 200        /* and characters of either. */
+#define ACK_TEXT_MAX_BYTES (256u << 10) /* Of such a text, which one command applies, */
+#define ACK_ANSWERS_MAX 200             /* and files that it is about. */
 
 /* --- Audit trail ---------------------------------------------------------- */
 #define AUDIT_KEPT_MAX_BYTES (256ull << 20) /* Of its records; the oldest go, exported or not. */

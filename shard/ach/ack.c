@@ -5,11 +5,16 @@
 
 #include "shard/ach/text.h"
 
-enum piece { NAME, ORIGIN, DATE, MODIFIER, ANSWER, REASON, FIELDS, ANY = FIELDS, TEXT };
+/* The Federal Reserve's report: each record is a character that names it and 80 of text, and each page has a head. */
+#define PRINTED_TITLE "ACKNOWLEDGEMENT OF ACH FILE DEPOSITS"
+#define PRINTED_RECORD_SIZE ((size_t)81)
+#define PRINTED_HEAD_SIZE ((size_t)24)
+
+enum piece { NAME, ORIGIN, DATE, MODIFIER, BATCH, ANSWER, REASON, FIELDS, ANY = FIELDS, TEXT };
 
 static const char *const marks[] = {
-    [NAME] = "{name}",     [ORIGIN] = "{origin}", [DATE] = "{date}", [MODIFIER] = "{modifier}",
-    [ANSWER] = "{answer}", [REASON] = "{reason}", [ANY] = "*",
+    [NAME] = "{name}",   [ORIGIN] = "{origin}", [DATE] = "{date}",     [MODIFIER] = "{modifier}",
+    [BATCH] = "{batch}", [ANSWER] = "{answer}", [REASON] = "{reason}", [ANY] = "*",
 };
 
 /* --- Patterns -------------------------------------------------------------------------------------- */
@@ -94,6 +99,13 @@ static bool fits(struct span pattern, struct span line, struct span found[FIELDS
 
 /* --- Lines ------------------------------------------------------------------------------------------- */
 
+static bool is_printed(struct span text)
+{
+    struct span front = span_of(text.p, 3 * PRINTED_RECORD_SIZE);
+    return text.n > front.n && memchr(front.p, '\n', front.n) == NULL &&
+           find(front, span_str(PRINTED_TITLE)) < front.n;
+}
+
 /* The next one, with one blank for each run of them, none in front and one at its end. */
 static bool next_line(struct ack_reader *r, struct span *out)
 {
@@ -102,7 +114,9 @@ static bool next_line(struct ack_reader *r, struct span *out)
     if (r->text.n == 0) {
         return false;
     }
-    while (n < r->text.n && r->text.p[n] != '\n') {
+    r->is_printed = r->line == 0 ? is_printed(r->text) : r->is_printed;
+    size_t max = !r->is_printed ? SIZE_MAX : r->text.p[0] == ' ' ? PRINTED_HEAD_SIZE : PRINTED_RECORD_SIZE;
+    while (n < r->text.n && n < max && r->text.p[n] != '\n') {
         n++;
     }
     uint8_t *line = arena_room(r->arena, n + 1);
@@ -113,7 +127,7 @@ static bool next_line(struct ack_reader *r, struct span *out)
         }
     }
     *out = span_of(line, size);
-    r->text = behind(r->text, n < r->text.n ? n + 1 : n);
+    r->text = behind(r->text, n < r->text.n && r->text.p[n] == '\n' ? n + 1 : n);
     r->line++;
     return true;
 }
@@ -158,9 +172,8 @@ static struct day date_of(struct span s)
         uint8_t at[8]; /* Of the digits YYYYMMDD; AS: as it is below. */
     } forms[] = {
 #define AS 255
-        {"0000-00-00", {0, 1, 2, 3, 5, 6, 8, 9}},
-        {"00/00/0000", {6, 7, 8, 9, 0, 1, 3, 4}},
-        {"00000000", {0, 1, 2, 3, 4, 5, 6, 7}},
+        {"0000-00-00", {0, 1, 2, 3, 5, 6, 8, 9}}, {"00/00/0000", {6, 7, 8, 9, 0, 1, 3, 4}},
+        {"00/00/00", {AS, AS, 6, 7, 0, 1, 3, 4}}, {"00000000", {0, 1, 2, 3, 4, 5, 6, 7}},
         {"000000", {AS, AS, 0, 1, 2, 3, 4, 5}},
     };
     static const uint8_t places[8] = {0, 1, 2, 3, 5, 6, 8, 9};
@@ -210,14 +223,32 @@ static struct span without_directory(struct span name)
     return name;
 }
 
-static void judge(const struct ack_form *form, const struct span all[FIELDS], struct ack_said *out)
+static struct span without_dashes(struct span s, struct arena *a)
+{
+    uint8_t *text = arena_room(a, s.n + 1);
+    size_t n = 0;
+    for (size_t i = 0; i < s.n; i++) {
+        text[n] = s.p[i];
+        n += s.p[i] != '-';
+    }
+    return span_of(text, n);
+}
+
+static void judge(const struct ack_form *form, const struct span all[FIELDS], struct arena *a,
+                  struct ack_said *out)
 {
     out->name = without_directory(all[NAME]);
-    out->origin = all[ORIGIN];
+    out->origin = without_dashes(all[ORIGIN], a);
     out->date = date_of(all[DATE]);
     out->modifier = all[MODIFIER].n == 1 ? (char)all[MODIFIER].p[0] : '\0';
     out->answer = all[ANSWER].n > 0 ? answer_of(form, all[ANSWER]) : FILE_ANSWER_NONE;
     out->reason = all[REASON];
+    if (all[BATCH].n > 0 && (out->answer == FILE_ANSWER_REJECTED || out->answer == FILE_ANSWER_PARTLY)) {
+        out->answer = FILE_ANSWER_PARTLY; /* The bank may pay the other batches. */
+        out->reason = span_str(arena_printf(a, "batch " SPAN_FMT " " SPAN_FMT "%s" SPAN_FMT,
+                                            SPAN_ARG(all[BATCH]), SPAN_ARG(all[ANSWER]),
+                                            all[REASON].n > 0 ? ": " : "", SPAN_ARG(all[REASON])));
+    }
     bool has_header = out->origin.n > 0 && !day_is_none(out->date) && out->modifier != '\0';
     if (out->name.n == 0 && !has_header) {
         out->fault = "it does not say which file is meant";
@@ -250,7 +281,7 @@ bool ack_next(struct ack_reader *r, struct ack_said *out)
     if (out->line == 0) {
         return false;
     }
-    judge(r->form, all, out);
+    judge(r->form, all, r->arena, out);
     out->fault = is_clear ? out->fault : "it says two things of one file";
     return true;
 }
@@ -276,7 +307,7 @@ static const char *pattern_check(struct span pattern, unsigned *has)
         struct span text = text_of(pattern, &next, &size);
         pattern = behind(pattern, text.n + size);
         if (find(text, span_str("{")) < text.n) {
-            return "{name}, {origin}, {date}, {modifier}, {answer} and {reason} are known";
+            return "{name}, {origin}, {date}, {modifier}, {batch}, {answer} and {reason} are known";
         }
         if (!is_first && text.n == 0 && next != TEXT) {
             return "between two placeholders stands some text";
@@ -314,7 +345,9 @@ enum sg_err ack_form_check(const struct ack_form *form, char *why, size_t why_si
     for (size_t i = 0; fault == NULL && i < form->lines_count; i++) {
         unsigned has = 0;
         fault = pattern_check(form->lines[i], &has);
-        fault = fault == NULL && has == 0 ? "each line has a placeholder" : fault;
+        fault = fault == NULL && has == 0 && i > 0 ? "each line behind the first has a placeholder" : fault;
+        fault =
+            fault == NULL && (has & 1u << BATCH) != 0 && i > 0 ? "{batch} stands in the first line" : fault;
         all |= has;
     }
     if (fault == NULL && (all & 1u << NAME) == 0 && (all & header) != header) {

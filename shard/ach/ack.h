@@ -3,14 +3,18 @@
  * Each bank writes these texts in its own way. A form names the lines that say something, as patterns:
  *
  *   {name}      our file, as it was named at the bank; what stands before a last slash is left out
- *   {origin} {date} {modifier}  or these of its header: YYYY-MM-DD, MM/DD/YYYY, YYYYMMDD or YYMMDD
+ *   {origin} {date} {modifier}  or these of its header: the origin with or without dashes; YYYY-MM-DD, MM/DD/YYYY,
+ *               MM/DD/YY, YYYYMMDD or YYMMDD
+ *   {batch}     in the first pattern: the answer is about this batch alone, and one that is rejected makes the file PARTLY
  *   {answer}    what became of it: one of the form's words
  *   {reason}    why
  *   *           anything
  *
  * Letters may differ in case, and blanks in number. A placeholder takes as little as the pattern lets it. What fits
  * the first pattern begins what is said of a file, and it goes on up to the next such line: so nothing that is missing is
- * ever taken from the file before or behind it. */
+ * ever taken from the file before or behind it.
+ *
+ * The Federal Reserve's "Acknowledgement of ACH File Deposits" may come as it goes to a printer, without line ends. */
 #ifndef SHARD_ACH_ACK_H
 #define SHARD_ACH_ACK_H
 
@@ -32,7 +36,8 @@ struct ack_reader {
     const struct ack_form *form;
     struct span text; /* That is left. */
     struct arena *arena;
-    uint64_t line; /* Lines before that. */
+    uint64_t line;   /* Lines before that. */
+    bool is_printed; /* The reader's own. */
 };
 
 /* What is said of the next file. false: nothing more. */

@@ -240,14 +240,17 @@ static void first_line(struct ach_check *c, struct span *line)
         is_plain = is_plain && line->p[i] >= ' ' && line->p[i] <= '~';
     }
     c->is_begun = true;
-    c->is_other =
-        (line->n < 3 || memcmp(line->p, "101", 3) != 0) && (line->n != ACH_RECORD_SIZE || !is_plain);
+    bool is_base64 = line->n >= 4 && memcmp(line->p, "MTAx", 4) == 0; /* "101" */
+    c->is_other = is_base64 || ((line->n < 3 || memcmp(line->p, "101", 3) != 0) &&
+                                (line->n != ACH_RECORD_SIZE || !is_plain));
     if (c->is_other) {
         check_tell(
             c, ACH_RULE_ORDER, 1,
             "this is no NACHA file: one begins with a file header, 94 characters of ASCII of which the "
             "first are 101%s",
-            is_plain ? "" : " (it may be encrypted, compressed or saved as UTF-16)");
+            is_base64  ? " (this is base64: 'base64 -d' decodes it)"
+            : is_plain ? ""
+                       : " (it may be encrypted, compressed or saved as UTF-16)");
     }
 }
 

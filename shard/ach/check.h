@@ -89,6 +89,8 @@ struct ach_check {
     uint8_t trace[15];
     uint64_t hash_sum; /* Of the batches' hash fields. */
 
+    bool
+        is_for_operator; /* The caller's: the file goes on as it is, so a date too far ahead is wrong, too. */
     uint64_t line, findings_count;
     uint64_t batches_count, entries_count;
     struct ach_check_sums total;

@@ -3,6 +3,20 @@
 
 #include "shard/ach/check_part.h"
 
+static bool is_banking_day(struct day day)
+{
+    return day_weekday(day) != 0 && day_weekday(day) != 6 && !verify_is_holiday(day);
+}
+
+/* The last effective entry date that the operator takes: two banking days behind its processing day, one for debits (R18). */
+static struct day last_effective(struct day from, unsigned service_class)
+{
+    for (unsigned left = service_class == 225 ? 1 : 2; left > 0 || !is_banking_day(from); from.n++) {
+        left -= is_banking_day(from);
+    }
+    return from;
+}
+
 static void batch_dates(struct ach_check *c, const uint8_t *r)
 {
     struct day day;
@@ -13,7 +27,7 @@ static void batch_dates(struct ach_check *c, const uint8_t *r)
                    "the effective entry date is not a day (YYMMDD): the operator puts the next banking day");
         return;
     }
-    if (day_weekday(day) == 0 || day_weekday(day) == 6 || verify_is_holiday(day)) {
+    if (!is_banking_day(day)) {
         check_tell(c, ACH_RULE_EFFECTIVE, COLUMN(BH_EFFECTIVE),
                    "the effective entry date %s is no banking day of the Federal Reserve",
                    day_text(day, text));
@@ -24,6 +38,14 @@ static void batch_dates(struct ach_check *c, const uint8_t *r)
         check_tell(
             c, ACH_RULE_EFFECTIVE, COLUMN(BH_EFFECTIVE),
             "the effective entry date %s has passed: what arrives in a same-day window settles the same day",
+            day_text(day, text));
+    }
+    if (c->is_for_operator && !is_back && !day_is_none(from) &&
+        day.n > last_effective(from, c->service_class).n) {
+        check_tell(
+            c, ACH_RULE_EFFECTIVE, COLUMN(BH_EFFECTIVE),
+            "the effective entry date %s is too far ahead: the operator returns the batch (R18), unless the "
+            "bank keeps it back",
             day_text(day, text));
     }
 }

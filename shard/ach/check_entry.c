@@ -84,6 +84,11 @@ static void receiver_look(struct ach_check *c, uint64_t line, const uint8_t *r)
                        class->max_cents / 100, class->max_cents % 100);
         check_tell_at(c, line, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT), text);
     }
+    if (!code.is_debit && IS(c->header, BH_DESCRIPTION, "ACCTVERIFY") && DIGITS(r, ED_AMOUNT, &cents) &&
+        cents > MICRO_ENTRY_MAX_CENTS) {
+        check_tell_at(c, line, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT),
+                      "a credit with ACCTVERIFY is under one dollar");
+    }
     if (class->has_serial &&
         (class->entry == ACH_ENTRY_POP ? IS_NOTHING(r, PO_SERIAL) : IS_NOTHING(r, ED_INDIVIDUAL_ID))) {
         (void)snprintf(text, sizeof text, "%.3s needs the check's serial number", class->code);
@@ -205,6 +210,12 @@ void check_addenda(struct ach_check *c, const uint8_t *r)
                      : IS(r, AD_CODE, "99") ? ACH_ADDENDA_99
                                             : ACH_RECORD_KINDS,
                      r);
+    bool is_return = IS(r, AD_CODE, "99");
+    if ((is_return || IS(r, AD_CODE, "98")) &&
+        (r[AR_REASON_AT] != (is_return ? 'R' : 'C') || !check_digits(r + AR_REASON_AT + 1, 2, &n))) {
+        check_tell(c, ACH_RULE_ADDENDA, COLUMN(AR_REASON), "%s",
+                   is_return ? "a return reason is R and two digits" : "a change code is C and two digits");
+    }
     if (is_05 && DIGITS(r, AD_SEQUENCE, &n) && n != c->addenda) {
         check_tell(c, ACH_RULE_ADDENDA, COLUMN(AD_SEQUENCE), "the addenda sequence number is not %" PRIu64,
                    c->addenda);

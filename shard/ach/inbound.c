@@ -143,6 +143,11 @@ static struct ach_fault line_fault(const struct ach_inbound *r)
         return (struct ach_fault){r->line, ACH_RECORD_SIZE + 1, ACH_RULE_LENGTH,
                                   "more than 94 characters: a field may have been shifted"};
     }
+    bool is_of_entry = r->text[0] == '6' || r->text[0] == '7';
+    if (is_of_entry && r->size < ACH_RECORD_SIZE && (r->strict & SLIP_LENGTH) != 0) {
+        return (struct ach_fault){r->line, (unsigned)r->size + 1, ACH_RULE_LENGTH,
+                                  "fewer than 94 characters"};
+    }
     for (unsigned i = 0; i < ACH_RECORD_SIZE; i++) {
         if (r->text[i] < ' ') {
             return (struct ach_fault){r->line, i + 1, ACH_RULE_CHARACTERS, "a control character"};
@@ -157,6 +162,9 @@ static bool file_header(struct ach_inbound *r, struct ach_item *out)
     r->place = ACH_IN_FILE;
     if (!verify_date(r->text + FH_DATE_AT, &r->creation)) {
         r->creation = DAY_NONE;
+    }
+    if (is_due && r->has_no_ends && (r->strict & SLIP_LINE_END) != 0) {
+        return tell(r, out, ACH_RULE_LINE_END, 0, "the file has no line ends; it is read all the same");
     }
     return !is_due && tell(r, out, ACH_RULE_ORDER, 1,
                            "a file begins before the one before it has ended: that may be cut off");
@@ -257,6 +265,14 @@ static bool first_record(struct ach_inbound *r, struct ach_item *out)
                 "this is no NACHA file: one begins with a file header (it may be encrypted or compressed)");
 }
 
+/* A header or control has had its effect, so that the entries behind it count. */
+static bool is_short(const struct ach_inbound *r, struct ach_item *out)
+{
+    return r->size < ACH_RECORD_SIZE && (r->strict & SLIP_LENGTH) != 0 &&
+           tell(r, out, ACH_RULE_LENGTH, (unsigned)r->size + 1,
+                "fewer than 94 characters; it is read all the same");
+}
+
 /* The record that was taken. true: it is an item itself. */
 static bool record(struct ach_inbound *r, struct ach_item *out)
 {
@@ -281,17 +297,17 @@ static bool record(struct ach_inbound *r, struct ach_item *out)
     }
     switch (r->text[0]) {
     case '1':
-        return file_header(r, out);
+        return file_header(r, out) || is_short(r, out);
     case '5':
-        return batch_header(r, out);
+        return batch_header(r, out) || is_short(r, out);
     case '6':
         return entry(r, out);
     case '7':
         return addenda(r, out);
     case '8':
-        return batch_control(r, out);
+        return batch_control(r, out) || is_short(r, out);
     case '9':
-        return file_control(r, out);
+        return file_control(r, out) || is_short(r, out);
     default: /* Of many such lines in a row the first one is told. */
         r->is_strange = true;
         return !was_strange && tell(r, out, ACH_RULE_ORDER, 1, "a record is of type 1, 5, 6, 7, 8 or 9");
@@ -352,10 +368,15 @@ bool ach_inbound_next(struct ach_inbound *r, struct span *data, bool is_last, st
         return false;
     }
     r->is_over = true;
-    if (r->place == ACH_BEHIND || r->is_other) {
+    bool lacks_filler = (r->strict & SLIP_BLOCKING) != 0 && r->line % ACH_BLOCKING_FACTOR != 0;
+    if (r->is_other || (r->place == ACH_BEHIND && !lacks_filler)) {
         return false;
     }
-    (void)tell(r, out, ACH_RULE_ORDER, 0, "the file ends without its control record: it may be cut off");
+    if (r->place == ACH_BEHIND) {
+        (void)tell(r, out, ACH_RULE_BLOCKING, 0, "the last block is not filled up to ten records");
+    } else {
+        (void)tell(r, out, ACH_RULE_ORDER, 0, "the file ends without its control record: it may be cut off");
+    }
     out->line = out->bad_line = r->line + 1; /* Which is not there: no file has more lines than bytes. */
     return true;
 }

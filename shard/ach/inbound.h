@@ -2,14 +2,14 @@
  *
  * Fed with a file's bytes piece by piece, in constant memory. Each entry with its addenda is an item, and so is each
  * record that can't be understood: with its line, its column and the rule, and the rest of the file goes on. Banks may
- * slip where the meaning is plain: short lines, LF or CRLF or no line ends, no filler, an addenda trace that is not
- * the entry's, lower case codes. Never guessed are digits, and which record belongs to which.
+ * slip where the meaning is plain (enum inbound_slip), unless the reader is strict about that slip. Never guessed are digits, and which record belongs to which.
  *
  * Pure: no clock, no memory of its own. ach_parse() gives a file as a tree, ach_check() all that is wrong in one. */
 #ifndef SHARD_ACH_INBOUND_H
 #define SHARD_ACH_INBOUND_H
 
 #include "proto/command.h"
+#include "proto/settings.h"
 #include "shard/ach/check.h"
 #include "shard/ach/records.h"
 
@@ -54,8 +54,10 @@ struct ach_fault {
     const char *why;
 };
 
-/* Opaque. */
+/* Opaque but for strict. */
 struct ach_inbound {
+    uint32_t
+        strict; /* enum inbound_slip: those that make an item UNREADABLE. The caller's, once it has begun or resumed. */
     /* The line that is being taken. */
     uint8_t text[ACH_RECORD_SIZE + 1];
     size_t size; /* Of all its characters, also those that have no room. */

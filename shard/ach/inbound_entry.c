@@ -130,9 +130,28 @@ static void addenda_fields(struct ach_inbound *r, struct ach_item *out)
     }
 }
 
+/* Before reason_take() has made capitals of the code. */
+static void judge_slips(struct ach_inbound *r)
+{
+    bool has_addenda = r->addenda_line != 0;
+    if ((r->strict & SLIP_CHECK_DIGIT) != 0 && !verify_routing_number(r->entry + ED_RDFI_AT)) {
+        fault(r, r->entry_line, ACH_ED_CHECK, ACH_RULE_CHECK_DIGIT,
+              "the receiving bank's check digit is wrong");
+    }
+    if ((r->strict & SLIP_CHARACTERS) != 0 && has_addenda && r->addenda[AR_REASON_AT] >= 'a') {
+        fault(r, r->addenda_line, ACH_AR_REASON, ACH_RULE_CHARACTERS, "the code is in lower case");
+    }
+    if ((r->strict & SLIP_TRACE) != 0 && has_addenda &&
+        memcmp(r->addenda + AR_TRACE_AT, r->entry + ED_TRACE_AT, ED_TRACE_SIZE) != 0) {
+        fault(r, r->addenda_line, ACH_AR_TRACE, ACH_RULE_TRACE,
+              "the addenda's trace number is not its entry's");
+    }
+}
+
 void inbound_entry(struct ach_inbound *r, struct ach_item *out)
 {
     entry_fields(r, out);
+    judge_slips(r);
     out->kind = ITEM_ENTRY;
     if (r->addenda_line != 0) {
         addenda_fields(r, out);

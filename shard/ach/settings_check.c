@@ -280,6 +280,7 @@ static enum sg_err level_check(const struct settings *s, char *why, size_t why_s
         {s->shard.screening.way.url.n > 0, LEVEL_HOOKS, "screening is"},
         {s->shard.inbound_count > 0, LEVEL_INBOUND, "inbound is"},
         {s->shard.ack_forms_count > 0, LEVEL_ACKS, "ack_forms is"},
+        {s->shard.inbound_strict != 0, LEVEL_INBOUND, "inbound_lenient is"},
         {s->shard.max_lines > FILE_LINES_DEFAULT, LEVEL_ADDENDA, "limits.max_lines over 10000 is"},
         {e->kind == ENDPOINT_SFTP, LEVEL_SFTP, "endpoint: kind: sftp is"},
         {e->mode != 0, LEVEL_FILE_MODE, "endpoint: mode is"},
@@ -455,6 +456,9 @@ enum sg_err ach_settings_check(const struct settings *s, char *why, size_t why_s
     }
     if (err == SG_OK) {
         err = way_check(s, why, why_size);
+    }
+    if (s->stream.n > 0) {
+        return err; /* A stream's endpoint and names stand in place of the shard's: the rest would be misjudged. */
     }
     if (err == SG_OK) {
         err = inbound_check(s, why, why_size);

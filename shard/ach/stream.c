@@ -75,6 +75,7 @@ bool stream_take(struct settings *s, struct span name)
         return name.n == 0 && s->shard.streams_count == 0;
     }
     s->stream = stream->name;
+    s->shard.stream_originator = stream->originators_count == 1 ? stream->originators[0] : SPAN_NONE;
     s->shard.origin = stream->origin.n > 0 ? stream->origin : s->shard.origin;
     s->shard.file_name = stream->file_name.n > 0 ? stream->file_name : s->shard.file_name;
     if (stream->endpoint.n > 0) {

@@ -128,11 +128,14 @@ static enum sg_err put_modifier(struct rendering *r, enum letters letters)
 static enum sg_err put_originator(struct rendering *r, enum letters letters)
 {
     r->has_later = true;
+    if (r->settings->stream_originator.n > 0) {
+        return put_text(r, r->settings->stream_originator, letters);
+    }
     if (r->settings->originators_count != 1) {
         (void)snprintf(
             r->why, r->why_size,
             "%s: {originator}: this routing number has %zu originators, and a file holds the payments of "
-            "all of them",
+            "all of them: give each a stream that matches it alone",
             r->key, r->settings->originators_count);
         return SG_INVALID;
     }

@@ -15,7 +15,6 @@ CHECK_STATIC(CHECK_SERIAL_SIZE_MAX_POP == (int)PO_SERIAL_SIZE, "a number that is
 
 /* Header and control of the file and of one batch. */
 #define FRAME_LINES 4
-#define MICRO_ENTRY_MAX_CENTS 99
 #define MICRO_CREDITS 2 /* To one account, as they are in use; a debit takes back no more. */
 
 void ach_odfi(const struct shard_settings *s, char out[9])

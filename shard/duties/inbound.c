@@ -270,6 +270,7 @@ static void taken_away(struct bank_request *r)
     } else if (r->answer == BANK_OK || r->answer == BANK_ABSENT) {
         struct command c = {.kind = COMMAND_INBOUND, .inbound.step = INBOUND_STEP_REMOVED};
         c.inbound.number = x->number;
+        FAULT_POINT("inbound.removed");
         duty_propose(x->owner->env, &c, on_removed, x->owner);
     } else {
         errand_refused(x, r);
@@ -293,6 +294,7 @@ static void take_away(struct inbound_errand *x, uint64_t number)
     x->decided = x->decided == 0 ? e->applied(e->impl) : x->decided;
     x->waits = e->confirm(e->impl, x->decided) < x->decided;
     if (!x->waits) {
+        FAULT_POINT("inbound.before-remove");
         errand_send(x, errand_dir(x)->deletes ? BANK_REMOVE : BANK_RENAME, taken_away);
     }
 }

@@ -1,5 +1,6 @@
 #include "shard/duties/returns.h"
 
+#include "proto/base/fault.h"
 #include "proto/base/mem.h"
 #include "shard/state/returns.h"
 
@@ -66,6 +67,7 @@ static void on_applied(void *owner, enum sg_err err, const struct command_result
     r->lost = err != SG_OK ? sg_err_text(err) : r->lost;
     r->tries = err == SG_OK ? 0 : r->tries;
     if (r->lost == NULL) {
+        FAULT_POINT("returns.matched");
         returns_look(r);
     } else {
         end_loss(r);

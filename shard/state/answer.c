@@ -176,7 +176,9 @@ static enum sg_err take(struct apply *a, const struct command_answer *x, uint64_
         return SG_OK;
     }
     *why = SPAN_NONE;
-    return x->answer > f.answer || is_contrary ? answered(a, &f, x, inbound) : SG_OK;
+    bool is_further = x->answer == FILE_ANSWER_PARTLY && f.answer == FILE_ANSWER_PARTLY &&
+                      !span_eq(apply_text(a, x->why, REASON_SIZE_MAX), f.answer_why); /* Another batch. */
+    return x->answer > f.answer || is_contrary || is_further ? answered(a, &f, x, inbound) : SG_OK;
 }
 
 enum sg_err answer_apply(struct apply *a, const struct inbound_row *f, uint64_t *odd)

@@ -91,6 +91,15 @@ static enum sg_err take(struct rows *r, const struct ack_said *said, struct aren
     } else if (x.file == 0) {
         x.why = span_str("no file of this routing number is known by that");
     }
+    /* Each rejected batch has a line of its own: people must hear of all of them. */
+    for (size_t i = 0; x.answer == FILE_ANSWER_PARTLY && i < c->returns.answers_count; i++) {
+        struct command_answer *same = &c->returns.answers[i];
+        if (same->file == x.file && same->answer == x.answer) {
+            const char *both = arena_printf(a, SPAN_FMT "; " SPAN_FMT, SPAN_ARG(same->why), SPAN_ARG(x.why));
+            same->why = short_text(a, span_str(both));
+            return SG_OK;
+        }
+    }
     c->returns.answers[c->returns.answers_count++] = x;
     return SG_OK;
 }

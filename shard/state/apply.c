@@ -143,7 +143,8 @@ enum sg_err state_apply(struct rows *rows, uint64_t index, uint64_t term, struct
     };
     enum sg_err err = command_decode(command, &arena, &decoded);
     if (err == SG_OK && decoded.level <= rows->level_max) {
-        rows->is_bulk = decoded.kind == COMMAND_RETURNS || decoded.kind == COMMAND_INBOUND;
+        rows->is_bulk = decoded.kind == COMMAND_RETURNS || decoded.kind == COMMAND_INBOUND ||
+                        decoded.kind == COMMAND_SEAL_STEP;
         err = apply_decoded(&a);
     } else if (FAULT_BUG("unknown-is-nothing")) {
         a.result.err = SG_INVALID;

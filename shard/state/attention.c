@@ -5,14 +5,17 @@
 #include <string.h>
 
 #include "shard/state/effect.h"
+#include "shard/state/inbound.h"
 #include "shard/state/modifier.h"
 #include "shard/state/store.h"
 
 #define WINDOWS_LOOKED_AT 64 /* The newest; what is older is in files, or on hold as files. */
+#define FILES_LOOKED_AT 64   /* The newest, of ours and of the bank's. */
 
 struct attention_list {
     struct rows *rows;
     struct arena *arena;
+    int64_t now_ms;
     struct bytes found; /* struct attention */
     struct hold_row *holds;
     size_t holds_count;
@@ -190,25 +193,72 @@ static enum sg_err add_hooks(struct attention_list *l)
     return err;
 }
 
-/* What came back, and changed no payment. */
-static enum sg_err add_exceptions(struct attention_list *l)
+/* A file of the bank's that failed may hold returns. The bank has mended it when its name has a newer file. */
+static enum sg_err add_failed(struct attention_list *l, const char *aba)
 {
-    struct counters_row c;
-    char aba[ABA_TEXT_SIZE];
-    enum sg_err err = store_get_counters(l->rows, &c);
-    if (err == SG_OK && c.exceptions_count > 0) {
-        add(l, "exceptions", NULL,
-            "%" PRIu64 " items of what the bank has sent change no payment before a person has decided: "
-            "'shardgate exceptions list %s' says what to do",
-            c.exceptions_count, aba_text((struct aba){(uint32_t)l->rows->group}, aba));
+    struct page page = {.rows_max = FILES_LOOKED_AT};
+    struct inbound_row *f;
+    size_t count = 0;
+    enum sg_err err = state_inbound_page(l->rows, &page, l->arena, &f, &count);
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        struct inbound_row newest = {.number = 0};
+        if (f[i].state == INBOUND_FAILED && f[i].ended_ms > l->now_ms - INBOUND_TROUBLE_MS) {
+            err = state_inbound_named(l->rows, f[i].dir, f[i].name, l->arena, &newest);
+            err = err == SG_NOTFOUND ? SG_OK : err;
+        }
+        if (newest.number == f[i].number) {
+            add(l, "inbound", NULL,
+                "inbound file %" PRIu64 " can't be taken ('shardgate inbound show %s %" PRIu64
+                "'): " SPAN_FMT,
+                f[i].number, aba, f[i].number, SPAN_ARG(f[i].reason));
+        }
     }
     return err;
 }
 
-enum sg_err state_attention(struct rows *r, const struct file_row *files, size_t files_count, struct arena *a,
-                            struct attention **out, size_t *count)
+/* Payments that the bank has not made, until a person has sent the file again or put payments into the next one. */
+static enum sg_err add_rejected(struct attention_list *l, const char *aba)
 {
-    struct attention_list l = {.rows = r, .arena = a, .found = BYTES_NONE};
+    struct file_row *f;
+    size_t count = 0;
+    enum sg_err err = state_files(l->rows, FILES_LOOKED_AT, l->arena, &f, &count);
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        bool is_rejected = f[i].answer == FILE_ANSWER_REJECTED || f[i].answer == FILE_ANSWER_PARTLY;
+        if (is_rejected && f[i].state == FILE_UPLOADED && f[i].requeued.count == 0 &&
+            f[i].answered_ms > l->now_ms - INBOUND_TROUBLE_MS) {
+            add(l, "rejected", NULL,
+                "the bank has rejected %sfile %" PRIu64 ": 'shardgate files show %" PRIu64
+                " --shard %s' says why, and 'files requeue' puts the payments into the next file",
+                f[i].answer == FILE_ANSWER_PARTLY ? "payments of " : "", f[i].seal.file, f[i].seal.file, aba);
+        }
+    }
+    return err;
+}
+
+/* What the bank has sent. */
+static enum sg_err add_inbound(struct attention_list *l)
+{
+    struct counters_row c;
+    char aba[ABA_TEXT_SIZE];
+    enum sg_err err = store_get_counters(l->rows, &c);
+    if (err != SG_OK || c.inbound_count == 0) {
+        return err;
+    }
+    (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
+    if (c.exceptions_count > 0) {
+        add(l, "exceptions", NULL,
+            "%" PRIu64 " items of what the bank has sent change no payment before a person has decided: "
+            "'shardgate exceptions list %s' says what to do",
+            c.exceptions_count, aba);
+    }
+    err = add_rejected(l, aba);
+    return err == SG_OK ? add_failed(l, aba) : err;
+}
+
+enum sg_err state_attention(struct rows *r, const struct file_row *files, size_t files_count, int64_t now_ms,
+                            struct arena *a, struct attention **out, size_t *count)
+{
+    struct attention_list l = {.rows = r, .arena = a, .now_ms = now_ms, .found = BYTES_NONE};
     enum sg_err err = add_holds(&l);
     if (err == SG_OK) {
         err = add_modifiers(&l);
@@ -220,7 +270,7 @@ enum sg_err state_attention(struct rows *r, const struct file_row *files, size_t
         err = add_hooks(&l);
     }
     if (err == SG_OK) {
-        err = add_exceptions(&l);
+        err = add_inbound(&l);
     }
     *count = err == SG_OK ? l.found.n / sizeof **out : 0;
     *out = arena_array(a, *count, sizeof **out);

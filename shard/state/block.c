@@ -141,6 +141,12 @@ static enum sg_err find(struct rows *r, uint64_t seq, struct block **out)
     return err;
 }
 
+bool block_is_at_hand(const struct rows *r, uint64_t seq)
+{
+    const struct block *b = r->noted;
+    return b != NULL && b->group == r->group && has_number(b, seq) && (b->left & bit_of(b->first, seq)) == 0;
+}
+
 enum sg_err block_get(struct rows *r, uint64_t seq, struct arena *a, struct transfer_row *out)
 {
     struct block *b;

@@ -31,6 +31,8 @@ MUST_USE enum sg_err block_store(struct rows *r, struct block_draft *d, struct b
 
 /* --- One payment ---------------------------------------------------------------------- */
 
+/* Is it in the block that was read last, and has not left? Then it has no row of its own to look for. */
+bool block_is_at_hand(const struct rows *r, uint64_t seq);
 /* Of one that has no row of its own. SG_NOTFOUND: it is in no block, either. */
 MUST_USE enum sg_err block_get(struct rows *r, uint64_t seq, struct arena *a, struct transfer_row *out);
 /* It gets a row of its own. *was_in: it was in a block until now, and in no index. */

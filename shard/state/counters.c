@@ -53,9 +53,9 @@ bool counters_accept(struct counters_row *c, enum side side, struct cents amount
     return true;
 }
 
-static struct bucket held_of(struct counters_row *c, enum side side)
+static struct bucket side_of(struct money *m, enum side side)
 {
-    return (struct bucket){&c->held.count, side == SIDE_DEBIT ? &c->held.debit : &c->held.credit};
+    return (struct bucket){&m->count, side == SIDE_DEBIT ? &m->debit : &m->credit};
 }
 
 void counters_move(struct counters_row *c, enum transfer_state from, enum transfer_state to, enum side side,
@@ -64,16 +64,17 @@ void counters_move(struct counters_row *c, enum transfer_state from, enum transf
     bucket_take(bucket_of(c, from, side), amount);
     bucket_add(bucket_of(c, to, side), amount);
     if (transfer_is_kept(from)) {
-        bucket_take(held_of(c, side), amount);
+        bucket_take(side_of(&c->held, side), amount);
     }
     if (transfer_is_kept(to)) {
-        bucket_add(held_of(c, side), amount);
+        bucket_add(side_of(&c->held, side), amount);
     }
     if (from == TRANSFER_QUARANTINED) {
-        CHECK(c->quarantined_count > 0);
-        c->quarantined_count--;
+        bucket_take(side_of(&c->quarantined, side), amount);
     }
-    c->quarantined_count += to == TRANSFER_QUARANTINED;
+    if (to == TRANSFER_QUARANTINED) {
+        bucket_add(side_of(&c->quarantined, side), amount);
+    }
     if (from == TRANSFER_SEALED && c->level >= LEVEL_LEDGER) {
         money_count(to == TRANSFER_PENDING ? &c->requeued : &c->abandoned, side, amount);
     }
@@ -145,7 +146,7 @@ void counters_check(const struct counters_row *c)
     CHECK(c->returned.credit.n <= c->sealed_credit.n);
     CHECK(c->removed_returned.count <= c->returned.count);
     CHECK(c->held.count <= c->pending_count);
-    CHECK(c->quarantined_count <= c->held.count);
+    CHECK(c->quarantined.count <= c->held.count);
     CHECK(c->held.debit.n <= c->pending_debit.n);
     CHECK(c->held.credit.n <= c->pending_credit.n);
     check_sum(c->accepted_debit, c->pending_debit, c->sealed_debit, c->cancelled_debit);

@@ -36,8 +36,4 @@ struct span apply_text(struct apply *a, struct span text, size_t size_max);
 /* "2026-11-23/morning", in the arena. */
 const char *apply_window_text(struct apply *a, const struct window_id *id);
 
-/* Printing spans. */
-#define SPAN_FMT "%.*s"
-#define SPAN_ARG(s) (int)(s).n, (s).n > 0 ? (const char *)(s).p : ""
-
 #endif

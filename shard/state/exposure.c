@@ -19,6 +19,24 @@ struct exposure_tally {
 
 /* --- Rows ------------------------------------------------------------------------------- */
 
+static struct span key_of(struct span originator, struct span stream, struct arena *a)
+{
+    return stream.n == 0
+               ? originator
+               : span_str(arena_printf(a, SPAN_FMT "/" SPAN_FMT, SPAN_ARG(originator), SPAN_ARG(stream)));
+}
+
+/* Neither sum is more than the shard's counters can hold. */
+static uint64_t sum_between(const struct exposure_settings *e, const int64_t before[SIDES],
+                            const int64_t sums[SIDES])
+{
+    uint64_t sum = 0;
+    for (enum side side = SIDE_CREDIT; side < SIDES; side++) {
+        sum += e->side == SIDE_NONE || e->side == side ? (uint64_t)(sums[side] - before[side]) : 0;
+    }
+    return sum;
+}
+
 /* The last row of the originator up to this day; *found NONE: there is none. */
 static enum sg_err last_upto(struct rows *r, struct span originator, struct day day, struct day *found,
                              int64_t sums[SIDES])
@@ -78,6 +96,24 @@ static enum sg_err drop_old(struct apply *a, const struct exposure_tally *t, str
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
+enum sg_err exposure_used(struct rows *r, const struct exposure_settings *e, struct span originator,
+                          struct day today, uint64_t *cents)
+{
+    struct arena a = ARENA_INIT;
+    struct span key = key_of(originator, e->stream, &a);
+    struct day last;
+    int64_t sums[SIDES], before[SIDES];
+    enum sg_err err = last_upto(r, key, (struct day){DAY_MAX}, &last, sums);
+    *cents = 0;
+    if (err == SG_OK && !day_is_none(last)) {
+        struct day first = {(last.n > today.n ? last.n : today.n) - (int32_t)e->days};
+        err = last_upto(r, key, first, &last, before);
+        *cents = err == SG_OK ? sum_between(e, before, sums) : 0;
+    }
+    arena_release(&a);
+    return err;
+}
+
 /* --- One SUBMIT ---------------------------------------------------------------------------- */
 
 struct exposure exposure_begin(const struct apply *a, const struct settings *s)
@@ -100,10 +136,7 @@ static enum sg_err tally_of(struct apply *a, struct exposure *x, struct span ori
     }
     t = arena_array(a->arena, 1, sizeof *t);
     *t = (struct exposure_tally){.next = x->first, .originator = originator, .stream = stream};
-    t->key =
-        stream.n == 0
-            ? originator
-            : span_str(arena_printf(a->arena, SPAN_FMT "/" SPAN_FMT, SPAN_ARG(originator), SPAN_ARG(stream)));
+    t->key = key_of(originator, stream, a->arena);
     x->first = t;
     *out = t;
     return load(a, x, t);
@@ -123,18 +156,6 @@ static bool is_about(const struct exposure_settings *e, const struct transfer *t
     }
     return is_named && (e->side == SIDE_NONE || e->side == t->side) &&
            (e->stream.n == 0 || span_eq(e->stream, stream));
-}
-
-/* With t; neither sum is more than the shard's counters can hold. */
-static uint64_t sum_with(const struct exposure_settings *e, const struct exposure_tally *t, size_t i,
-                         const struct transfer *transfer)
-{
-    uint64_t sum = (uint64_t)transfer->amount.n;
-    for (enum side side = SIDE_CREDIT; side < SIDES; side++) {
-        bool counts = e->side == SIDE_NONE || e->side == side;
-        sum += counts ? (uint64_t)(t->sums[side] - t->before[i][side]) : 0;
-    }
-    return sum;
 }
 
 static const char *say(struct apply *a, const struct exposure_settings *e, const struct transfer *t,
@@ -163,8 +184,9 @@ enum sg_err exposure_judge(struct apply *a, struct exposure *x, const struct tra
         const struct exposure_settings *e = &x->shard->exposure[i];
         bool is_its = is_about(e, t, stream);
         err = tally_of(a, x, t->originator, is_its ? e->stream : SPAN_NONE, &tally);
-        uint64_t sum =
-            err == SG_OK && is_its && !FAULT_BUG("exposure-uncounted") ? sum_with(e, tally, i, t) : 0;
+        uint64_t sum = err == SG_OK && is_its && !FAULT_BUG("exposure-uncounted")
+                           ? sum_between(e, tally->before[i], tally->sums) + (uint64_t)t->amount.n
+                           : 0;
         bool is_over_hard = e->hard.n != 0 && sum > (uint64_t)e->hard.n;
         bool is_over_soft = e->soft.n != 0 && sum > (uint64_t)e->soft.n;
         if (is_over_hard && !ach_intake_is_payment(t->id)) {

@@ -27,4 +27,8 @@ void exposure_add(struct exposure *x, const struct transfer *t, struct span stre
 /* Write what was added. */
 MUST_USE enum sg_err exposure_end(struct apply *a, struct exposure *x);
 
+/* Cents that count against one limit of this originator. today NONE: the last day on which it had a payment. */
+MUST_USE enum sg_err exposure_used(struct rows *r, const struct exposure_settings *e, struct span originator,
+                                   struct day today, uint64_t *cents);
+
 #endif

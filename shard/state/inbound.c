@@ -79,10 +79,19 @@ static enum sg_err end_without_bytes(struct apply *a, struct inbound_row *f, enu
                : err;
 }
 
+static enum sg_err alert(struct apply *a, const struct inbound_row *f, const char *text)
+{
+    return apply_event(a, "alert", f->name, EVENT_FIELDS(event_text("reason", text)));
+}
+
 static enum sg_err tell_failed(struct apply *a, const struct inbound_row *f)
 {
-    return apply_event(a, "inbound.failed", f->name,
-                       EVENT_FIELDS(event_number("number", f->number), event_span("reason", f->reason)));
+    enum sg_err err =
+        apply_event(a, "inbound.failed", f->name,
+                    EVENT_FIELDS(event_number("number", f->number), event_span("reason", f->reason)));
+    const char *text = arena_printf(a->arena, "inbound file %" PRIu64 " can't be taken: " SPAN_FMT, f->number,
+                                    SPAN_ARG(f->reason));
+    return err == SG_OK ? alert(a, f, text) : err;
 }
 
 /* --- BEGIN ---------------------------------------------------------------------------------------- */
@@ -134,9 +143,13 @@ static enum sg_err leave_behind(struct apply *a, struct inbound_row *old)
     if (old->removed_ms != 0 || old->state == INBOUND_FAILED || old->dir.n == 0) {
         return SG_OK;
     }
-    return apply_event(a, "inbound.changed", old->name,
-                       EVENT_FIELDS(event_number("number", a->counters.inbound_count + 1),
-                                    event_number("before", old->number)));
+    enum sg_err err = apply_event(a, "inbound.changed", old->name,
+                                  EVENT_FIELDS(event_number("number", a->counters.inbound_count + 1),
+                                               event_number("before", old->number)));
+    return err == SG_OK ? alert(a, old,
+                                "the bank has written other bytes under this name, and both files count: "
+                                "ask the bank if it means both")
+                        : err;
 }
 
 static enum sg_err begin(struct apply *a)

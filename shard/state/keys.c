@@ -9,14 +9,6 @@ CHECK_STATIC(STATE_KEY_SIZE >= 1 + TRANSFER_ID_SIZE_MAX, "an id is a key");
 CHECK_STATIC(STATE_KEY_SIZE >= 2 + NAME_SIZE_MAX + 1 + STREAM_NAME_SIZE_MAX + 4,
              "an originator with a stream, and a day, are a key");
 
-struct state_key key_table(enum state_table table)
-{
-    struct state_key k; /* Not filled with zeros: that was a twentieth of what sealing costs. */
-    k.n = 1;
-    k.b[0] = (uint8_t)table;
-    return k;
-}
-
 static void add_u64(struct state_key *k, uint64_t v)
 {
     be64_put(k->b + k->n, v);
@@ -35,13 +27,6 @@ static void add_text(struct state_key *k, struct span text)
     CHECK(text.n <= sizeof(k->b) - k->n);
     memcpy(k->b + k->n, text.p, text.n);
     k->n += text.n;
-}
-
-struct state_key key_number(enum state_table table, uint64_t number)
-{
-    struct state_key k = key_table(table);
-    add_u64(&k, number);
-    return k;
 }
 
 struct state_key key_text(enum state_table table, struct span text)

@@ -129,9 +129,23 @@ static inline enum state_table key_table_of(enum transfer_state s)
 }
 
 /* The table alone: COUNTERS, or the prefix of a walk. */
-struct state_key key_table(enum state_table table);
+static inline struct state_key key_table(enum state_table table)
+{
+    struct state_key
+        k; /* Neither filled with zeros nor copied: each was a twentieth of what sealing costs. */
+    k.n = 1;
+    k.b[0] = (uint8_t)table;
+    return k;
+}
 /* A table with one number. */
-struct state_key key_number(enum state_table table, uint64_t number);
+static inline struct state_key key_number(enum state_table table, uint64_t number)
+{
+    struct state_key k;
+    k.n = 9;
+    k.b[0] = (uint8_t)table;
+    be64_put(k.b + 1, number);
+    return k;
+}
 /* FOLDS, FILE_NAMES, PROMISE, WAITING or HOOKS. CHECKs that the text fits and is not empty. */
 struct state_key key_text(enum state_table table, struct span text);
 struct state_key key_window(const struct window_id *id);

@@ -57,6 +57,7 @@ static struct ledger_row ledger_now(const struct counters_row *c)
         .cancelled = {c->cancelled_count, c->cancelled_debit, c->cancelled_credit},
         .abandoned = c->abandoned,
         .held = c->held,
+        .quarantined = c->quarantined,
         .returned = c->returned,
         .requeued = c->requeued,
     };

@@ -66,6 +66,8 @@ static enum sg_err is_in_vain(struct rows *r, const struct settings *s, const st
     } else if (original->returned != 0 && t->retries.n + t->corrects.n == 0) {
         (void)snprintf(why, WHY_SIZE, "%s: this came back from its bank meanwhile: cancel what is about it",
                        transfer_original_key(t));
+    } else if (original->changed != 0 && t->after_prenote.n > 0) {
+        (void)snprintf(why, WHY_SIZE, "after_prenote: cancel this; %s", REVERSAL_PRENOTE_CHANGED);
     } else if (is_late) {
         (void)snprintf(
             why, WHY_SIZE,

@@ -132,10 +132,14 @@ enum sg_err receivers_judge(struct apply *a, struct receivers *r, const struct t
     struct span value;
     r->print = SPAN_NONE;
     r->is_doubtful = false;
-    if (!shard_knows_receivers(r->shard) || t->amount.n == 0 || transfer_is_answer(t)) {
+    if (!shard_knows_receivers(r->shard) || (t->amount.n == 0 && !t->prenote) || transfer_is_answer(t)) {
         return SG_OK; /* What takes a payment back goes where that one went, and in time. */
     }
     r->print = span_of(r->prints.p + place * RECEIVER_SIZE, RECEIVER_SIZE);
+    r->is_prenote = t->prenote;
+    if (t->prenote) {
+        return SG_OK; /* No rule is about it. Its print is kept, as its return shuts the account. */
+    }
     enum sg_err err = get_account(a, r);
     if (err == SG_OK) {
         err = get(a, key_receiver(r->print.p[0], person_of(r->print)), RECEIVER_PART_SIZE, RECEIVER_PART_SIZE,
@@ -159,7 +163,7 @@ enum sg_err receivers_judge(struct apply *a, struct receivers *r, const struct t
 
 enum sg_err receivers_count(struct apply *a, const struct receivers *r, bool is_held)
 {
-    if (r->print.n == 0) {
+    if (r->print.n == 0 || r->is_prenote) {
         return SG_OK;
     }
     bool teaches = !is_held && !r->is_doubtful;
@@ -173,7 +177,12 @@ enum sg_err receiver_decided(struct apply *a, const struct transfer_row *row, bo
     if (r.print.n == 0 || (r.print.p[0] == 0 && a->counters.key != 0)) {
         return SG_OK; /* Without a key, and now there is one: see receivers_forget(). */
     }
-    enum sg_err err = get_account(a, &r);
+    struct transfer t;
+    enum sg_err err = store_content(a->rows, row, a->arena, &t);
+    if (err != SG_OK || t.prenote) {
+        return err; /* A decision about no money says nothing of the account. */
+    }
+    err = get_account(a, &r);
     if (err == SG_OK) {
         err = put_account(a, &r, is_good, r.last_count);
     }

@@ -19,7 +19,8 @@ struct receivers {
     /* Of the transfer at hand: */
     struct span print; /* Empty: no rule is about it. */
     bool is_known, has_other_account;
-    bool is_doubtful;    /* A rule doubts its receiver, whatever the amount. */
+    bool is_doubtful; /* A rule doubts its receiver, whatever the amount. */
+    bool is_prenote;
     uint64_t shut_by;    /* The item by which a payment to its account came back for good; 0: none did. */
     struct day last_day; /* Of payments to its account, */
     uint32_t last_count; /* and how many there were. */

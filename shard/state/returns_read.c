@@ -182,7 +182,8 @@ struct returns_read {
     struct returns_piece *pieces;
     struct arena *arena; /* Of the command. */
     struct command *command;
-    uint64_t odfi; /* Of this shard. */
+    uint64_t odfi;    /* Of this shard. */
+    bool is_incoming; /* By its directory no entry of the file is ours, whichever bank sent it. */
 };
 
 static struct command_item item_of(const struct ach_item *item, struct arena *a)
@@ -214,7 +215,7 @@ static enum sg_err take_item(struct returns_read *read, const struct ach_item *i
     struct command_item out = item_of(item, read->arena);
     bool is_offset = false;
     enum sg_err err = SG_OK;
-    if (item->kind == ITEM_ENTRY && out.original_trace / TRACE_PREFIX != read->odfi) {
+    if (item->kind == ITEM_ENTRY && (read->is_incoming || out.original_trace / TRACE_PREFIX != read->odfi)) {
         c->returns.incoming_count++;
         return SG_OK;
     }
@@ -282,9 +283,9 @@ static enum sg_err resume(struct returns_read *read, const struct inbound_row *f
     return err;
 }
 
-CHECK_STATIC(RETURNS_ITEMS_USUAL + 2 <= RETURNS_ITEMS, "the last items of a file fit its last command");
+CHECK_STATIC(RETURNS_ITEMS_USUAL + 3 <= RETURNS_ITEMS, "the last items of a file fit its last command");
 
-/* Until there are enough, or the file is over. Behind its last byte at most two items follow: they belong to these. Not
+/* Until there are enough, or the file is over. Behind its last byte at most three items follow: they belong to these. Not
  * all that comes has lines: however long one is, it is read to its end, for the next command can only begin before it. */
 static enum sg_err read_items(struct returns_read *read, const struct inbound_row *f,
                               struct ach_inbound *reader)
@@ -331,14 +332,19 @@ enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, 
     } else if (reading->upto.offset > f.read.offset) {
         f.read = reading->upto;
     }
-    struct returns_read read = {
-        .tracer.rows = r, .pieces = reading->pieces, .arena = a, .command = c, .odfi = match_odfi(&s.shard)};
+    struct returns_read read = {.tracer.rows = r,
+                                .pieces = reading->pieces,
+                                .arena = a,
+                                .command = c,
+                                .odfi = match_odfi(&s.shard),
+                                .is_incoming = f.kind == INBOUND_INCOMING};
     c->returns.inbound = f.number;
     c->returns.from = f.read.offset;
     c->returns.items = arena_array(a, RETURNS_ITEMS, sizeof *c->returns.items);
     err = answer_read(r, &s, &f, a, c, &is_text);
     if (err == SG_OK && !is_text) {
         err = resume(&read, &f, &reader);
+        reader.strict = s.shard.inbound_strict;
         err = err == SG_OK ? read_items(&read, &f, &reader) : err;
     }
     tracer_release(&read.tracer);

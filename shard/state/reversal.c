@@ -270,9 +270,10 @@ static const char *way_fault(const struct transfer *t, const struct transfer_row
         return "this never went: it was cancelled, or its file was abandoned";
     }
     if (t->after_prenote.n > 0) {
-        return row->returned == 0 ? NULL
-                                  : "the receiver's bank has refused this prenote: ask the receiver for the "
-                                    "right account";
+        return row->returned != 0
+                   ? "the receiver's bank has refused this prenote: ask the receiver for the right account"
+               : row->changed != 0 ? REVERSAL_PRENOTE_CHANGED
+                                   : NULL;
     }
     if (transfer_waits(row->state)) {
         return is_retry(t) ? "this is in no file yet"
@@ -393,11 +394,25 @@ static enum sg_err corrected_fault(struct apply *a, const struct transfer_row *r
     return err;
 }
 
+static bool reads_returns(const struct shard_settings *s)
+{
+    bool reads = false;
+    for (size_t i = 0; i < s->inbound_count; i++) {
+        reads = reads || s->inbound[i].kind == INBOUND_AUTO || s->inbound[i].kind == INBOUND_RETURNS;
+    }
+    return reads;
+}
+
 /* What came back has moved no money, and says whether the rules allow to try it again. */
-static enum sg_err returned_fault(struct apply *a, const struct transfer *t, const struct transfer_row *row,
-                                  const char **why)
+static enum sg_err returned_fault(struct apply *a, const struct settings *s, const struct transfer *t,
+                                  const struct transfer_row *row, const char **why)
 {
     struct item_row item;
+    if (row->returned == 0 && is_retry(t) && reads_returns(&s->shard)) {
+        *why =
+            "no return of this has come, so the receiver would pay twice: bring the bank's return file with "
+            "'shardgate inbound put'";
+    }
     if (row->returned == 0 || t->after_prenote.n > 0) {
         return SG_OK;
     }
@@ -448,7 +463,7 @@ enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct rev
         return SG_OK;
     }
     if (is_correction(t)) {
-        err = fault == NULL && *why == NULL ? returned_fault(a, t, row, &fault) : SG_OK;
+        err = fault == NULL && *why == NULL ? returned_fault(a, s, t, row, &fault) : SG_OK;
         *why = fault != NULL ? arena_printf(a->arena, "corrects: %s", fault) : *why;
         return err;
     }
@@ -459,7 +474,7 @@ enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct rev
         err = company_fault(a, s, past, &file, t, &fault);
     }
     if (err == SG_OK && fault == NULL && *why == NULL) {
-        err = returned_fault(a, t, row, &fault);
+        err = returned_fault(a, s, t, row, &fault);
     }
     if (err == SG_OK && fault == NULL && *why == NULL) {
         err = twice_fault(a, t, row, &fault);

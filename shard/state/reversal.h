@@ -13,6 +13,11 @@
 
 #include "shard/state/effect.h"
 
+/* Nacha Operating Rules, 2.6.2: no entry follows a prenote before the change that its receiving bank asked for is made. */
+#define REVERSAL_PRENOTE_CHANGED                                                                       \
+    "the receiver's bank wants this prenote changed ('shardgate changes list'): pay with the changed " \
+    "fields, and without after_prenote"
+
 /* The settings that an original's file was made by, for the next one of the same file. */
 struct reversal_past {
     uint64_t version; /* 0: none yet. */

@@ -258,7 +258,7 @@ struct attention {
     char text[320]; /* What, why, and the command that helps. */
 };
 MUST_USE enum sg_err state_attention(struct rows *r, const struct file_row *files, size_t files_count,
-                                     struct arena *a, struct attention **out, size_t *count);
+                                     int64_t now_ms, struct arena *a, struct attention **out, size_t *count);
 /* Sequence numbers of a file's members, in order. */
 MUST_USE enum sg_err state_file_members(struct rows *r, uint64_t file, struct arena *a, uint64_t **out,
                                         size_t *count);

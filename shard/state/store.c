@@ -205,7 +205,7 @@ enum sg_err store_get_transfer(struct rows *r, uint64_t seq, struct arena *a, st
 {
     struct state_key key = key_number(TABLE_TRANSFERS, seq);
     struct span value;
-    enum sg_err err = rows_get(r, key_span(&key), &value);
+    enum sg_err err = block_is_at_hand(r, seq) ? SG_NOTFOUND : rows_get(r, key_span(&key), &value);
     if (err == SG_OK) {
         return store_transfer_of(r, seq, value, a, out);
     }
@@ -225,7 +225,8 @@ static enum sg_err put_row(struct rows *r, const struct transfer_row *row, struc
 static enum sg_err leave_block(struct rows *r, uint64_t seq, bool *was_in)
 {
     bool has_row = false;
-    enum sg_err err = store_has(r, key_number(TABLE_TRANSFERS, seq), &has_row);
+    enum sg_err err =
+        block_is_at_hand(r, seq) ? SG_OK : store_has(r, key_number(TABLE_TRANSFERS, seq), &has_row);
     *was_in = false;
     return err != SG_OK || has_row ? err : block_leave(r, seq, was_in);
 }

@@ -29,7 +29,7 @@ struct building {
     struct cli *cli;
     int dir; /* --out, open; -1: nothing is written. */
     struct built *built, **end;
-    json_t *files, *refused;
+    json_t *files, *refused, *transfers;
     enum cli_exit status;
 };
 
@@ -61,12 +61,47 @@ static enum cli_exit configure(struct cli *c, struct aba shard, struct bytes *se
 
 /* --- The payments ------------------------------------------------------------------------------------- */
 
+/* outcome NULL: it is accepted, and settle() says more. */
+static void note(struct building *b, const struct transfer_item *item, const char *outcome)
+{
+    json_t *row = json_pack("{s:o,s:I,s:s?}", "id", view_text(item->transfer.id), "line",
+                            (json_int_t)item->line, "outcome", outcome);
+    CHECK(row != NULL && json_array_append_new(b->transfers, row) == 0);
+}
+
 static void refuse(struct building *b, const struct transfer_item *item, struct span reason)
 {
     json_t *row = json_pack("{s:o,s:I,s:o}", "id", view_text(item->transfer.id), "line",
                             (json_int_t)item->line, "reason", view_text(reason));
     CHECK(row != NULL && json_array_append_new(b->refused, row) == 0);
+    note(b, item, "refused");
     b->status = CLI_FAILED;
+}
+
+/* When the files are made: where each accepted payment is. */
+static enum cli_exit settle(struct building *b, struct trial *t)
+{
+    size_t i;
+    json_t *row;
+    json_array_foreach(b->transfers, i, row)
+    {
+        uint64_t file = 0;
+        uint32_t trace = 0;
+        const char *id = json_string_value(json_object_get(row, "id"));
+        if (!json_is_null(json_object_get(row, "outcome"))) {
+            continue;
+        }
+        enum sg_err err = trial_find(t, span_str(id), &file, &trace);
+        if (err != SG_OK) {
+            return cli_fail(b->cli, CLI_FAILED, "%s: %s", id, sg_err_text(err));
+        }
+        view_add(row, "outcome", json_string(file != 0 ? "in_file" : "later"));
+        if (file != 0) {
+            view_add(row, "file", json_incref(json_object_get(json_array_get(b->files, file - 1), "name")));
+            view_add(row, "trace", json_sprintf("%07u", (unsigned)trace));
+        }
+    }
+    return CLI_DONE;
 }
 
 static enum cli_exit submit_all(struct building *b, struct trial *t, const char *path, struct aba shard)
@@ -85,9 +120,12 @@ static enum cli_exit submit_all(struct building *b, struct trial *t, const char 
             const struct transfer_item *item = &list.items[i];
             if (item->reason.n > 0) {
                 refuse(b, item, item->reason);
-            } else if (item->transfer.routing_number.n == shard.n &&
-                       trial_submit(t, &item->transfer, why, sizeof why) != SG_OK) {
+            } else if (item->transfer.routing_number.n != shard.n) {
+                note(b, item, "other_shard");
+            } else if (trial_submit(t, &item->transfer, why, sizeof why) != SG_OK) {
                 refuse(b, item, span_str(why));
+            } else {
+                note(b, item, NULL);
             }
         }
         transfer_list_release(&list);
@@ -183,6 +221,44 @@ static bool time_of(const char *text, const struct zone *zone, int64_t *out_ms)
     return true;
 }
 
+/* How many have this outcome, and the first of them, as a row of list. */
+static size_t sum_up(const struct building *b, const char *outcome, json_t *list)
+{
+    size_t i;
+    size_t count = 0;
+    json_t *row;
+    json_t *first = NULL;
+    json_array_foreach(b->transfers, i, row)
+    {
+        if (strcmp(json_string_value(json_object_get(row, "outcome")), outcome) == 0 && count++ == 0) {
+            first = json_object_get(row, "id");
+        }
+    }
+    if (count > 0) {
+        row = json_pack("{s:s,s:I,s:O}", "outcome", outcome, "count", (json_int_t)count, "first", first);
+        CHECK(row != NULL && json_array_append_new(list, row) == 0);
+    }
+    return count;
+}
+
+static void show(const struct building *b, uint64_t left)
+{
+    struct cli *c = b->cli;
+    json_t *left_out = json_array();
+    size_t count = json_array_size(b->refused) + sum_up(b, "later", left_out);
+    count += sum_up(b, "other_shard", left_out);
+    json_t *document =
+        json_pack("{s:i,s:O,s:O,s:I,s:o,s:O}", "v", 1, "files", b->files, "refused", b->refused,
+                  "left_for_another_day", (json_int_t)left, "left_out", left_out, "transfers", b->transfers);
+    CHECK(document != NULL);
+    if (b->dir >= 0 || c->args.output != OUTPUT_TEXT) {
+        cli_show(c, document);
+    } else if (count > 0) {
+        (void)cli_fail(c, b->status, "%zu payments are in no file: --out DIR or -o json tells why", count);
+    }
+    json_decref(document);
+}
+
 static enum cli_exit build(struct building *b, struct aba shard, struct span settings,
                            const struct zone *zone)
 {
@@ -201,6 +277,11 @@ static enum cli_exit build(struct building *b, struct aba shard, struct span set
         return cli_fail(c, CLI_USAGE, "--files-today wants a number up to %d", FILE_MODIFIERS);
     }
     o.files_today = (unsigned)count;
+    const char *trace = c->args.option[OPTION_TRACE];
+    if (trace != NULL && (!args_number(trace, &count) || count % (TRACE_SEQUENCE_MAX + 1) == 0)) {
+        return cli_fail(c, CLI_USAGE, "--trace wants the first trace number: 15 digits, or its last seven");
+    }
+    o.first_trace = trace != NULL ? (uint32_t)(count % (TRACE_SEQUENCE_MAX + 1)) : 0;
     if (trial_new(&o, &t, why, sizeof why) != SG_OK) {
         return cli_fail(c, CLI_FAILED, "%s", why);
     }
@@ -208,28 +289,21 @@ static enum cli_exit build(struct building *b, struct aba shard, struct span set
     if (status == CLI_DONE && trial_close(t, found, b, &left, why, sizeof why) != SG_OK) {
         status = cli_fail(c, CLI_FAILED, "%s", why);
     }
+    status = status == CLI_DONE ? settle(b, t) : status;
     trial_free(t);
     if (status == CLI_DONE && b->dir >= 0) {
         status = write_all(b);
     }
     if (status == CLI_DONE) {
-        json_t *document = json_pack("{s:i,s:O,s:O,s:I}", "v", 1, "files", b->files, "refused", b->refused,
-                                     "left_for_another_day", (json_int_t)left);
-        CHECK(document != NULL);
-        if (b->dir >= 0 || c->args.output != OUTPUT_TEXT) {
-            cli_show(c, document);
-        } else if (json_array_size(b->refused) > 0) {
-            status = cli_fail(c, CLI_FAILED, "%zu payments are in no file: --out DIR or -o json tells why",
-                              json_array_size(b->refused));
-        }
-        json_decref(document);
+        show(b, left);
     }
     return status == CLI_DONE ? b->status : status;
 }
 
 enum cli_exit run_ach_build(struct cli *c)
 {
-    struct building b = {.cli = c, .dir = -1, .files = json_array(), .refused = json_array()};
+    struct building b = {
+        .cli = c, .dir = -1, .files = json_array(), .refused = json_array(), .transfers = json_array()};
     b.end = &b.built;
     const char *out = c->args.option[OPTION_OUT];
     struct bytes settings = BYTES_NONE;
@@ -258,5 +332,6 @@ enum cli_exit run_ach_build(struct cli *c)
     bytes_release(&settings);
     json_decref(b.files);
     json_decref(b.refused);
+    json_decref(b.transfers);
     return status;
 }

@@ -76,7 +76,8 @@
     X(OPTION_SENT, "sent", 0, NULL, "as it goes to the bank: encrypted, if its endpoint has gpg")            \
     X(OPTION_NAME, "name", 0, "TEXT", "a part of the receiver's name; of a new routing number: its bank's")  \
     X(OPTION_AMOUNT, "amount", 0, "DOLLARS", "like 1250 or 1250.75")                                         \
-    X(OPTION_TRACE, "trace", 0, "NUMBER", "a trace number: 15 digits, or its last seven")                    \
+    X(OPTION_TRACE, "trace", 0, "NUMBER",                                                                    \
+      "a trace number: 15 digits, or its last seven; ach build: the first one")                              \
     X(OPTION_DATE, "date", 0, "DAY", "a day like 2026-11-30, where the shard's windows are")                 \
     X(OPTION_MEMBERS, "members", 0, NULL, "its payments, in the order of the file")                          \
     X(OPTION_ENTRIES, "entries", 0, "ID[,ID...]",                                                            \

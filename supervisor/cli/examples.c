@@ -89,6 +89,7 @@ static const char *const examples[] = {
     "inbound retry 231380104 3",
     "returns list 231380104",
     "returns show 231380104 12 --reveal",
+    "limits show 231380104",
     "returns rates",
     "returns dishonor 231380104 12 --as R68",
     "changes list 231380104",

@@ -362,6 +362,8 @@ static const struct column ach_entries[] = {
     {"ORIGINAL TRACE", "original_trace", CELL_TEXT, true, .is_rare = true},
     {"CAME BACK", "reason", CELL_TEXT, .is_rare = true},
     {"REASON", "reason_text", CELL_TEXT, .is_rare = true},
+    {"NEW ACCOUNT", "corrected.account", CELL_TEXT, .is_rare = true},
+    {"NEW RDFI", "corrected.rdfi", CELL_TEXT, .is_rare = true},
 };
 static const struct column ach_differences[] = {
     {"ONLY IN", "only_in", CELL_TEXT},
@@ -386,6 +388,11 @@ static const struct column ach_refused[] = {
     {"ID", "id", CELL_ID},
     {"LINE", "line", CELL_NUMBER},
     {"REASON", "reason", CELL_TEXT},
+};
+static const struct column ach_left[] = {
+    {"OUTCOME", "outcome", CELL_TEXT},
+    {"PAYMENTS", "count", CELL_NUMBER},
+    {"FIRST", "first", CELL_ID},
 };
 static const struct column unreversed[] = {
     {"ID", "id", CELL_ID},
@@ -558,5 +565,8 @@ const struct layout layout_ach_check = {false, {{"findings", NULL, COLUMNS(findi
 const struct layout layout_ach_show = {
     true, {{"batches", "batches", COLUMNS(ach_batches)}, {"entries", "entries", COLUMNS(ach_entries)}}, 2};
 const struct layout layout_ach_diff = {false, {{"entries", NULL, COLUMNS(ach_differences)}}, 1};
-const struct layout layout_ach_build = {
-    false, {{"files", NULL, COLUMNS(ach_files)}, {"refused", "refused", COLUMNS(ach_refused)}}, 2};
+const struct layout layout_ach_build = {false,
+                                        {{"files", NULL, COLUMNS(ach_files)},
+                                         {"refused", "refused", COLUMNS(ach_refused)},
+                                         {"left_out", "left out", COLUMNS(ach_left)}},
+                                        3};

@@ -50,6 +50,17 @@ static const struct column rates[] = {
     {"UNAUTHORIZED", "unauthorized.rate", CELL_TEXT},
     {"ABOVE ITS LIMIT", "over", CELL_LIST},
 };
+static const struct column limits[] = {
+    {"SHARD", "routing_number", CELL_TEXT},
+    {"LIMIT", "limit", CELL_TEXT},
+    {"ORIGINATOR", "originator", CELL_TEXT},
+    {"STREAM", "stream", CELL_TEXT, .is_rare = true},
+    {"SIDE", "side", CELL_TEXT},
+    {"DAYS", "days", CELL_NUMBER},
+    {"USED", "used_cents", CELL_CENTS},
+    {"HELD ABOVE", "soft_cents", CELL_CENTS},
+    {"REFUSED ABOVE", "hard_cents", CELL_CENTS},
+};
 static const struct column exceptions[] = {
     {"SHARD", "routing_number", CELL_TEXT},
     {"ITEM", "item", CELL_NUMBER},
@@ -69,4 +80,5 @@ const struct layout layout_inbound = {false, {{"inbound", NULL, COLUMNS(inbound)
 const struct layout layout_returns = {false, {{"returns", NULL, COLUMNS(returns)}}, 1};
 const struct layout layout_changes = {false, {{"changes", NULL, COLUMNS(changes)}}, 1};
 const struct layout layout_rates = {false, {{"rates", NULL, COLUMNS(rates)}}, 1};
+const struct layout layout_limits = {false, {{"limits", NULL, COLUMNS(limits)}}, 1};
 const struct layout layout_exceptions = {false, {{"exceptions", NULL, COLUMNS(exceptions)}}, 1};

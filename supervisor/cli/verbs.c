@@ -228,6 +228,8 @@ const struct cli_verb verbs[] = {
      "payments that came back from their bank, newest first, with the reason"},
     {"returns show", "ABA N", 2, 2, REVEAL | STALE, VERB_BOTH, REQUEST_RETURNS_SHOW, run_item, &layout_record,
      "one item of what came back: a return, a change or an exception, with all that the bank says"},
+    {"limits show", "[ABA]", 0, 1, STALE, VERB_BOTH, REQUEST_LIMITS_SHOW, run_each, &layout_limits,
+     "how much of its limits of exposure each originator has used"},
     {"returns rates", "[ABA]", 0, 1, STALE, VERB_BOTH, REQUEST_RETURNS_RATES, run_each, &layout_rates,
      "how many of each originator's debits come back, beside what the rules allow"},
     {"returns dishonor", "ABA N", 2, 2, REASON | OPTION_BIT(OPTION_AS), VERB_ONLINE, REQUEST_RETURNS_DISHONOR,
@@ -267,7 +269,7 @@ const struct cli_verb verbs[] = {
      "the entries that two NACHA files do not share, whatever their order"},
     {"ach build", "TRANSFERS", 1, 1,
      SHARD | OPTION_BIT(OPTION_CONFIG) | OPTION_BIT(OPTION_AT) | OPTION_BIT(OPTION_WINDOW) |
-         OPTION_BIT(OPTION_FILES_TODAY) | OPTION_BIT(OPTION_OUT),
+         OPTION_BIT(OPTION_FILES_TODAY) | OPTION_BIT(OPTION_TRACE) | OPTION_BIT(OPTION_OUT),
      VERB_ALONE, REQUEST_NONE, run_ach_build, &layout_ach_build,
      "the files that a cluster would make of these payments, without one: banks ask for test files first"},
     {"audit list", "", 0, 0,

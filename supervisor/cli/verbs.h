@@ -57,7 +57,7 @@ extern const struct layout layout_record, layout_status, layout_nodes, layout_no
     layout_file, layout_members, layout_ledger, layout_found, layout_windows_next, layout_screened,
     layout_replicas, layout_operations, layout_drain, layout_safe, layout_top, layout_rebalance,
     layout_webhooks, layout_imported, layout_events_all, layout_journal, layout_inbound, layout_returns,
-    layout_changes, layout_exceptions, layout_rates, layout_fsck;
+    layout_changes, layout_exceptions, layout_rates, layout_limits, layout_fsck;
 extern const struct layout layout_versions, layout_doctor, layout_journal_check;
 
 /* Functions of verbs. Each has said why when it does not answer CLI_DONE. */

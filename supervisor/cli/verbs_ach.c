@@ -82,6 +82,7 @@ static json_t *check_file(const struct cli *c, const char *path, struct day as_o
     progress_begin(PROGRESS_BYTES,
                    fstat(fileno(in), &st) == 0 && S_ISREG(st.st_mode) ? (uint64_t)st.st_size : 0);
     ach_check_begin(&check, as_of, view_ach_finding, findings);
+    check.is_for_operator = true;
     enum cli_exit status = check_stream(c, in, path, &check);
     progress_end();
     if (!is_stdin) {
@@ -216,6 +217,10 @@ static json_t *entry_json(const struct cli *c, const struct ach_parsed_batch *b,
         view_add(o, "reason", view_text(a->reason));
         view_add(o, "reason_text", json_string(ach_reason_text(a->reason)));
         view_add(o, "original_trace", json_string(trace));
+        if (a->type == 98) {
+            view_add(o, "corrected",
+                     view_correction(a->reason, a->text, c->args.option[OPTION_REVEAL] != NULL));
+        }
     }
     return o;
 }
@@ -266,6 +271,17 @@ static int by_number(uint64_t a, uint64_t b)
     return a < b ? -1 : a > b;
 }
 
+/* One that is not interpreted ends with seven digits of its entry's trace number. */
+static int by_addenda(const struct ach_parsed_addenda *x, const struct ach_parsed_addenda *y)
+{
+    int order = by_number(x->type, y->type);
+    order = order != 0 ? order : span_cmp(x->text, y->text);
+    order = order != 0 ? order : span_cmp(x->reason, y->reason);
+    order = order != 0 ? order : by_number(x->original_trace, y->original_trace);
+    bool is_whole = x->record.n >= AD_ENTRY_AT && y->record.n >= AD_ENTRY_AT;
+    return order != 0 || !is_whole ? order : memcmp(x->record.p, y->record.p, AD_ENTRY_AT);
+}
+
 /* What makes two entries the same payment: all but their place and their trace numbers. */
 static int by_payment(const void *a, const void *b)
 {
@@ -280,7 +296,16 @@ static int by_payment(const void *a, const void *b)
     order = order != 0 ? order : span_cmp(x->batch->sec, y->batch->sec);
     order = order != 0 ? order : span_cmp(x->batch->effective, y->batch->effective);
     order = order != 0 ? order : span_cmp(x->batch->company_id, y->batch->company_id);
-    return order != 0 ? order : span_cmp(x->batch->description, y->batch->description);
+    order = order != 0 ? order : span_cmp(x->batch->description, y->batch->description);
+    order = order != 0 ? order : span_cmp(x->batch->company_name, y->batch->company_name);
+    order = order != 0 ? order : span_cmp(x->batch->discretionary, y->batch->discretionary);
+    order = order != 0 ? order : span_cmp(x->batch->descriptive_date, y->batch->descriptive_date);
+    order = order != 0 ? order : span_cmp(x->entry->discretionary, y->entry->discretionary);
+    order = order != 0 ? order : by_number(x->entry->addenda_count, y->entry->addenda_count);
+    for (size_t i = 0; order == 0 && i < x->entry->addenda_count; i++) {
+        order = by_addenda(&x->entry->addenda[i], &y->entry->addenda[i]);
+    }
+    return order;
 }
 
 static struct payment *sorted(struct arena *a, const struct ach_parsed *file, size_t *count)

@@ -310,6 +310,7 @@ static const char *const shard_keys[] = {"endpoint",
                                          "retired",
                                          "test",
                                          "inbound",
+                                         "inbound_lenient",
                                          "ack_forms",
                                          NULL};
 

@@ -43,9 +43,14 @@ static bool read_rdfi(struct yaml_reader *r, const struct yaml_node *root, struc
         out->unknown = RDFI_OFF;
         return true;
     }
+    if (n->kind == YAML_SCALAR && n->text.n > 0 && n->text.p[0] == '/') {
+        out->unknown = RDFI_HINT;
+        return yaml_text(r, root, "rdfi_directory", true, PATH_SIZE_MAX, &out->file);
+    }
     if (n->kind != YAML_MAP) {
-        return yaml_fail(r, n->line,
-                         "rdfi_directory: {file: PATH, unknown: hint or refuse} or off is expected");
+        return yaml_fail(
+            r, n->line,
+            "rdfi_directory: an absolute path, {file: PATH, unknown: hint or refuse} or off is expected");
     }
     if (!yaml_keys(r, n, "rdfi_directory", known) ||
         !yaml_text(r, n, "file", true, PATH_SIZE_MAX, &out->file) ||

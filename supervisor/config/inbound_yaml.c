@@ -45,9 +45,57 @@ static bool read_one(struct yaml_reader *r, const struct yaml_node *n, struct in
            yaml_fail(r, yaml_get(n, "every")->line, "every: at least %d s", INBOUND_EVERY_MIN_MS / 1000);
 }
 
+/* The rules of 'ach check', in the order of the bits of enum inbound_slip. */
+static const char *const slips[] = {"record-length", "line-end",   "blocking",
+                                    "trace-number",  "characters", "check-digit"};
+#define SLIPS_COUNT (sizeof slips / sizeof slips[0])
+CHECK_STATIC(SLIPS_ALL == (1 << SLIPS_COUNT) - 1, "each slip has a name");
+
+static bool read_lenient(struct yaml_reader *r, const struct yaml_node *shard, struct shard_settings *out)
+{
+    const struct yaml_node *n = yaml_get(shard, "inbound_lenient");
+    struct span *names;
+    size_t count = 0;
+    if (n == NULL || !yaml_texts(r, shard, "inbound_lenient", SLIPS_COUNT, NAME_SIZE_MAX, &names, &count)) {
+        return n == NULL;
+    }
+    out->inbound_strict = SLIPS_ALL;
+    for (size_t i = 0; i < count; i++) {
+        unsigned bit = 0;
+        while (bit < SLIPS_COUNT && !span_is(names[i], slips[bit])) {
+            bit++;
+        }
+        if (bit == SLIPS_COUNT) {
+            return yaml_fail(r, n->line, "inbound_lenient: these can be forgiven: %s, %s, %s, %s, %s, %s",
+                             slips[0], slips[1], slips[2], slips[3], slips[4], slips[5]);
+        }
+        out->inbound_strict &= ~(1u << bit);
+    }
+    return true;
+}
+
+static void print_lenient(const struct shard_settings *s, struct bytes *out)
+{
+    const char *comma = "";
+    if (s->inbound_strict == 0) {
+        return;
+    }
+    bytes_printf(out, "    inbound_lenient: [");
+    for (unsigned bit = 0; bit < SLIPS_COUNT; bit++) {
+        if ((s->inbound_strict & 1u << bit) == 0) {
+            bytes_printf(out, "%s%s", comma, slips[bit]);
+            comma = ", ";
+        }
+    }
+    bytes_printf(out, "]\n");
+}
+
 bool inbound_yaml_read(struct yaml_reader *r, const struct yaml_node *shard, struct shard_settings *out)
 {
     const struct yaml_node *n = yaml_get(shard, "inbound");
+    if (!read_lenient(r, shard, out)) {
+        return false;
+    }
     if (n == NULL) {
         return true;
     }
@@ -65,6 +113,7 @@ bool inbound_yaml_read(struct yaml_reader *r, const struct yaml_node *shard, str
 
 void inbound_yaml_print(const struct shard_settings *s, struct bytes *out)
 {
+    print_lenient(s, out);
     bytes_printf(out, "%s", s->inbound_count > 0 ? "    inbound:\n" : "");
     for (size_t i = 0; i < s->inbound_count; i++) {
         const struct inbound_settings *d = &s->inbound[i];

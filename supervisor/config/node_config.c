@@ -359,7 +359,7 @@ static bool read_audit_export(struct yaml_reader *r, const struct yaml_node *roo
 static bool read_audit_dir(struct yaml_reader *r, const struct yaml_node *root, struct node_config *out)
 {
     return copy_text(r, root, "audit_dir", false, out->audit_dir, sizeof out->audit_dir) &&
-           yaml_days(r, root, "audit_retention", RETENTION_MIN_DAYS, RETENTION_MAX_DAYS,
+           yaml_days(r, root, "audit_retention", AUDIT_RETENTION_MIN_DAYS, RETENTION_MAX_DAYS,
                      &out->audit_retention_days) &&
            (out->audit_retention_days == 0 || out->audit_dir[0] != '\0' ||
             yaml_fail(r, root->line, "audit_retention is for the copies in an audit_dir: name that, too"));

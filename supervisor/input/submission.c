@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "shard/ach/refusal.h"
 #include "proto/base/mem.h"
 #include "proto/rows.h"
 #include "supervisor/verbs/view_json.h"
@@ -208,6 +209,13 @@ static void result_write(const struct transfer_item *item, const struct result *
     json_out_number(o, "line", item->line);
     if (r->reason.n > 0) {
         json_out_text(o, "reason", r->reason);
+    }
+    if (r->verdict == REJECTED) {
+        struct ach_refusal refusal = ach_refusal_of(r->reason);
+        json_out_text(o, "rule", span_str(ach_rule_name(refusal.rule)));
+        if (refusal.field != NULL) {
+            json_out_text(o, "field", span_str(refusal.field));
+        }
     }
     if (r->state != SUBMIT_STATE_NONE || r->held) {
         const char *state = r->held ? transfer_state_name(TRANSFER_HELD) : submit_state_name(r->state);

@@ -65,7 +65,7 @@ static void fill_uploads(struct shard_summary *out, const struct shard_status *s
     }
 }
 
-static enum sg_err fill_holds(struct shard_summary *out, struct rows *rows, struct arena *a)
+static enum sg_err fill_holds(struct shard_summary *out, struct rows *rows, struct arena *a, int64_t now_ms)
 {
     struct file_row *files;
     size_t count = 0;
@@ -88,7 +88,7 @@ static enum sg_err fill_holds(struct shard_summary *out, struct rows *rows, stru
         }
     }
     struct attention *list;
-    err = err == SG_OK ? state_attention(rows, files, count, a, &list, &count) : err;
+    err = err == SG_OK ? state_attention(rows, files, count, now_ms, a, &list, &count) : err;
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         trouble(out, list[i].kind, "%s", list[i].text);
     }
@@ -117,7 +117,7 @@ static enum sg_err fill_overdue(struct shard_summary *out, struct rows *rows, st
 static void fill_files(struct shard_summary *out, struct rows *rows, int64_t now_ms)
 {
     struct arena a = ARENA_INIT;
-    enum sg_err err = fill_holds(out, rows, &a);
+    enum sg_err err = fill_holds(out, rows, &a, now_ms);
 
     if (err == SG_OK) {
         err = fill_overdue(out, rows, &a, now_ms);
@@ -169,7 +169,7 @@ static void fill_held(struct shard_summary *out, struct rows *rows, const struct
     char aba[ABA_TEXT_SIZE];
     char time[TIME_TEXT_SIZE];
 
-    uint64_t held = counters->held.count - counters->quarantined_count; /* Those are told of apart. */
+    uint64_t held = counters->held.count - counters->quarantined.count; /* Those are told of apart. */
     out->held = counters->held;
     if (held > 0 && state_transfers(rows, 0, TRANSFER_HELD, 1, &a, &oldest, &count) == SG_OK && count > 0 &&
         now_ms - oldest[0].accepted_ms > HELD_TELL_MS) {
@@ -188,14 +188,14 @@ static void fill_quarantined(struct shard_summary *out, const struct rows *rows,
                              const struct counters_row *counters)
 {
     char aba[ABA_TEXT_SIZE];
-    if (counters->quarantined_count > 0) {
+    if (counters->quarantined.count > 0) {
         trouble(out, "quarantined",
                 "%llu accepted payments are set aside, as no file could be made with them: 'shardgate "
                 "transfers list "
                 "%s --state quarantined -o wide' says why; then 'transfers release', or 'transfers cancel' "
                 "and send "
                 "them anew",
-                (unsigned long long)counters->quarantined_count,
+                (unsigned long long)counters->quarantined.count,
                 aba_text((struct aba){(uint32_t)rows->group}, aba));
     }
 }

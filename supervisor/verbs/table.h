@@ -89,6 +89,7 @@
     X(REQUEST_INBOUND_RETRY, VERB_LEADER, VERB_ONCE, RIGHT_OPERATE, verb_command, NULL, NULL)                \
     X(REQUEST_RETURNS_LIST, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_returns)           \
     X(REQUEST_RETURNS_SHOW, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_item)              \
+    X(REQUEST_LIMITS_SHOW, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_limits)             \
     X(REQUEST_RETURNS_RATES, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_rates)            \
     X(REQUEST_CHANGES_LIST, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_changes)           \
     X(REQUEST_EXCEPTIONS_LIST, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_exceptions)     \

@@ -92,6 +92,8 @@ json_t *view_members(struct view *v, struct span file, uint64_t after);
 /* Of anybody's file: a batch with its totals, and a date like 261130 as a day. */
 json_t *view_ach_batch(const struct ach_parsed_batch *b);
 json_t *view_ach_date(struct span yymmdd);
+/* What a notification of change asks for, by its code and corrected data. */
+json_t *view_correction(struct span code, struct span data, bool reveal);
 /* What is wrong in one, appended to a JSON array, up to ACH_FINDINGS_MAX. An ach_found. */
 struct ach_finding;
 void view_ach_finding(void *findings, const struct ach_finding *f);
@@ -142,6 +144,8 @@ json_t *view_items(struct view *v, enum item_list which, uint64_t before);
 /* returns rates: {"v":1,"rates":[{"originator","debits","unauthorized","administrative","overall","over"}]}; each of the
  * three kinds is {"returned","rate","limit"}, and "over" a list of those that are above their limit. */
 json_t *view_rates(struct view *v);
+/* How much of each limit of exposure each originator has used. */
+json_t *view_limits(struct view *v);
 /* returns show N: one of them, by its number, with what its records in the file say: "account", "name", "information" or
  * "corrected". */
 json_t *view_item(struct view *v, struct span number);

@@ -23,8 +23,9 @@ static bool is_same(struct money a, struct money b)
 struct day_ledger {
     struct money before; /* Pending as it began. */
     struct money accepted, cancelled, in_files;
-    struct money pending; /* As it ended, */
-    struct money held;    /* and of those what was held. */
+    struct money pending;     /* As it ended, */
+    struct money held;        /* of those what was held, */
+    struct money quarantined; /* and of those what was set aside. */
     struct money abandoned, returned;
     struct money requeued; /* Of a rejected file: pending once more. */
 };
@@ -40,6 +41,7 @@ static struct day_ledger ledger_between(const struct ledger_row *a, const struct
         .in_files = plus(plus(minus(b->sealed, a->sealed), abandoned), requeued),
         .pending = b->pending,
         .held = b->held,
+        .quarantined = b->quarantined,
         .abandoned = abandoned,
         .returned = minus(b->returned, a->returned),
         .requeued = requeued,
@@ -170,6 +172,7 @@ static bool ledger_read(struct view *v, int64_t *from_ms, int64_t until_ms, json
     add_money(o, "in_files", l.in_files);
     add_money(o, "pending", l.pending);
     add_money(o, "held", l.held);
+    add_money(o, "quarantined", l.quarantined);
     add_money(o, "on_hold", on_hold);
     add_money(o, "abandoned", l.abandoned);
     add_money(o, "returned", l.returned);

@@ -145,12 +145,12 @@ json_t *view_rates(struct view *v)
 
 /* --- One of them, with what its records say ------------------------------------------------------------- */
 
-static void add_correction(const struct view *v, json_t *o, const struct ach_item *item)
+json_t *view_correction(struct span code, struct span data, bool reveal)
 {
-    struct ach_correction c = ach_correct(item->reason, item->text);
+    struct ach_correction c = ach_correct(code, data);
     json_t *corrected = json_object();
     if (c.account.n > 0) {
-        view_add(corrected, "account", view_account(c.account, v->reveal));
+        view_add(corrected, "account", view_account(c.account, reveal));
     }
     if (c.rdfi.n > 0) {
         view_add(corrected, "rdfi", view_text(c.rdfi));
@@ -164,7 +164,39 @@ static void add_correction(const struct view *v, json_t *o, const struct ach_ite
     if (c.code != 0) {
         view_add(corrected, "transaction_code", json_integer(c.code));
     }
-    view_add(o, "corrected", corrected);
+    return corrected;
+}
+
+/* eight: the digits before the check digit; 0: the bank did not tell them. */
+static json_t *rdfi_json(uint32_t eight)
+{
+    return eight == 0 ? json_null() : json_sprintf("%08u%u", eight, aba_check_digit(eight));
+}
+
+/* By the first digit of a transaction code, 2 to 5. */
+static json_t *account_type_json(unsigned code)
+{
+    static const enum account_type types[] = {ACCOUNT_CHECKING, ACCOUNT_SAVINGS, ACCOUNT_LEDGER,
+                                              ACCOUNT_LOAN};
+    return code >= 20 && code < 60 ? json_string(account_type_name(types[code / 10 - 2])) : json_null();
+}
+
+/* The record behind so many others, without its line end. */
+static struct span line_of(struct span data, uint64_t before)
+{
+    for (;; before--) {
+        size_t n = 0;
+        while (n < data.n && n < ACH_RECORD_SIZE && data.p[n] != '\r' && data.p[n] != '\n') {
+            n++;
+        }
+        if (before == 0 || data.n == 0) {
+            return span_of(data.p, n);
+        }
+        while (n < data.n && (data.p[n] == '\r' || data.p[n] == '\n')) {
+            n++;
+        }
+        data = span_of(data.p + n, data.n - n);
+    }
 }
 
 /* They stand in the inbound file alone, encrypted: without its bytes, or their key, the rest is told. */
@@ -179,12 +211,19 @@ static void add_records(const struct view *v, json_t *o, const struct item_row *
              json_string(err == SG_OK      ? "read"
                          : err == SG_NOKEY ? "encrypted, and there is no key for them here"
                                            : "gone with the bytes of their file"));
+    if (err == SG_OK && row->item.kind == ITEM_UNREADABLE &&
+        v->reveal) { /* Nobody can tell which part to mask. */
+        view_add(o, "record", view_text(line_of(data, row->item.bad_line - row->item.line)));
+    }
     ach_inbound_begin_entry(&reader, row->item.kind == ITEM_PASSED);
     if (err == SG_OK && row->item.kind != ITEM_UNREADABLE && ach_inbound_next(&reader, &data, true, &item)) {
         view_add(o, "account", view_account(item.account, v->reveal));
         view_add(o, "name", view_text(item.name));
+        view_add(o, "individual_id", view_text(item.individual_id));
+        view_add(o, "rdfi", rdfi_json(item.original_rdfi));
+        view_add(o, "account_type", account_type_json(item.code));
         if (item.kind == ITEM_CHANGE) {
-            add_correction(v, o, &item);
+            view_add(o, "corrected", view_correction(item.reason, item.text, v->reveal));
         } else if (v->reveal || (item.kind != ITEM_PASSED && item.kind != ITEM_CHANGE_REFUSED)) {
             view_add(o, "information", view_text(item.text));
         }

@@ -147,6 +147,12 @@ static bool view_of_exceptions(struct view *v, const struct view_args *a, struct
     return answered(out, view_items(v, ITEMS_OPEN, a->from));
 }
 
+static bool view_of_limits(struct view *v, const struct view_args *a, struct view_answer *out)
+{
+    (void)a;
+    return answered(out, view_limits(v));
+}
+
 static bool view_of_rates(struct view *v, const struct view_args *a, struct view_answer *out)
 {
     (void)a;

@@ -282,7 +282,7 @@ def prune():
 
         def prune_file(number):
             """A file's own row goes first, and its payments follow whatever the retention is then."""
-            c.apply("retention: 90d\n")
+            c.apply("retention: 100d\n")
             until("the file has gone", lambda: number not in [f["id"] for f in c.ask("files", "list", A)["files"]], LONG_S, 0.5)
             c.apply("retention: 3000d\n")
             until("its payments have gone", lambda: oldest() != number, LONG_S, 2)

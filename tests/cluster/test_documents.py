@@ -183,7 +183,7 @@ def keep_secrets_and_archives(r, c):
     for node in c.nodes:
         node.env["SHARDGATE_DAY_MS"] = "10"
     c.start()
-    c.apply("retention: 90d\n" + settings(A, TEST).replace(f"drop_dir: bank/{TEST}", f"verify_window: 1s, drop_dir: bank/{TEST}"))
+    c.apply("retention: 100d\n" + settings(A, TEST).replace(f"drop_dir: bank/{TEST}", f"verify_window: 1s, drop_dir: bank/{TEST}"))
     for aba in (A, TEST):
         Bank(c, aba)
         c.accept(transfers(aba, 2))

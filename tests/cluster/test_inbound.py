@@ -83,13 +83,13 @@ def test_more_files_than_a_page():
     with Cluster() as c:
         place = os.path.join(Bank(c, A).dir, "outbox")
         os.makedirs(place)
-        for name, text in [(f"a{i:04}", "") for i in range(PAGE_NAMES + 1)] + [("z", "today\n")]:
+        for name, text in [(f"a{i:04}", "of old\n") for i in range(PAGE_NAMES + 1)] + [("z", "today\n")]:
             with open(os.path.join(place, name), "w", encoding="ascii") as f:
                 f.write(text)
         c.start()
         c.run("upgrade", "finalize")
         c.apply(settings(A, more={"inbound": f"[{{dir: {place}, kind: acks, after: keep, every: 1s}}]"}))
-        until("today's file is here", lambda: stored(c, A) == ["today\n"])
+        until("today's file is here", lambda: [f["name"] for f in c.ask("inbound", "list", A, "--limit", 1)["inbound"]] == ["z"])
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@ import subprocess
 from bank import Bank
 from harness import A, B, Cluster, check, main, same, settings, transfers, until
 
-DAY_MS = 100  # Of `retention`, in programs that are built for tests: 90 days are 9 s.
+DAY_MS = 100  # Of `retention`, in programs that are built for tests: 100 days are 10 s.
 
 
 def copies(c, node):
@@ -28,7 +28,7 @@ def test_what_was_sent_goes_and_its_ids_stay():
         os.makedirs(outbox)
         c.start()
         inbound = {"inbound": f"[{{dir: bank/{A}/outbox, after: delete, every: 1s}}]"}
-        c.apply("retention: 90d\n" + settings(A, more=inbound).replace("drop_dir", "verify_window: 1s, drop_dir"))
+        c.apply("retention: 100d\n" + settings(A, more=inbound).replace("drop_dir", "verify_window: 1s, drop_dir"))
         with open(os.path.join(outbox, "RET.txt"), "w", encoding="ascii") as f:
             f.write("This is no return.\n")
         until("the bank's copy has gone", lambda: not os.listdir(outbox))
@@ -88,7 +88,7 @@ def test_an_archive_when_some_of_it_went_before():
         Bank(c, A)
         c.start()
         c.run("upgrade", "finalize")
-        c.apply("retention: 90d\nretention_export: none\n" + settings(A))
+        c.apply("retention: 100d\nretention_export: none\n" + settings(A))
         with open(os.path.join(c.dir, "RET.ach"), "w", encoding="ascii") as f:
             f.write("This is no return.\n")
         c.run("inbound", "put", A, "RET.ach")

@@ -44,6 +44,7 @@ static struct digest read_in_pieces(struct span file, size_t piece, bool again, 
     *out = (struct reading){.line = 0};
     digester_init(&out->items);
     ach_inbound_begin(&r);
+    r.strict = (uint32_t)file.n & SLIPS_ALL;
     for (size_t at = 0; at < file.n || at == 0; at += piece) {
         bool is_last = file.n - at <= piece;
         size_t end = is_last ? file.n : at + piece;
@@ -55,6 +56,7 @@ static struct digest read_in_pieces(struct span file, size_t piece, bool again, 
             if (again && place.offset < file.n) {
                 ach_inbound_resume(&r, &place, part(file, 0, ACH_INBOUND_FRONT_BYTES),
                                    part(file, place.batch, ACH_INBOUND_FRONT_BYTES));
+                r.strict = (uint32_t)file.n & SLIPS_ALL;
                 data = part(file, place.offset, end - (size_t)place.offset);
             }
         }

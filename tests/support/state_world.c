@@ -270,7 +270,7 @@ void state_check(struct state_world *w)
     check_sum(&census->returned, c.returned.count, c.returned.debit, c.returned.credit);
     struct sum *held = &census->by_state[TRANSFER_HELD];
     const struct sum *quarantined = &census->by_state[TRANSFER_QUARANTINED];
-    assert_int_equal(quarantined->count, c.quarantined_count);
+    assert_int_equal(quarantined->count, c.quarantined.count);
     sum_removed(held, quarantined->count, (struct cents){quarantined->debit},
                 (struct cents){quarantined->credit});
     check_sum(held, c.held.count, c.held.debit, c.held.credit);
@@ -284,7 +284,7 @@ void state_check(struct state_world *w)
     assert_int_equal(state_transfers(&rows, 0, TRANSFER_PENDING, SIZE_MAX, &w->arena, &list, &count), SG_OK);
     assert_int_equal(count, c.pending_count - c.held.count);
     assert_int_equal(state_transfers(&rows, 0, TRANSFER_HELD, SIZE_MAX, &w->arena, &list, &count), SG_OK);
-    assert_int_equal(count, c.held.count - c.quarantined_count);
+    assert_int_equal(count, c.held.count - c.quarantined.count);
     state_rig_read_end(&rows);
 }
 

@@ -43,12 +43,12 @@ static json_t *list_row(size_t i)
 
 static json_t *file_row(const char *state)
 {
-    return json_pack("{s:i,s:s,s:s,s:s,s:i,s:i,s:i,s:o,s:o,s:o,s:s,s:s,s:s,s:i,s:i}", "id", FILE_ON_HOLD,
+    return json_pack("{s:i,s:s,s:s,s:s,s:i,s:i,s:i,s:o,s:o,s:o,s:s,s:s,s:s,s:i,s:i,s:s}", "id", FILE_ON_HOLD,
                      "name", "ACH-231380104-20261123-A.ach", "window", "2026-11-23 SD1", "state", state,
                      "entries", 420, "debit_cents", 0, "credit_cents", 160860198, "sealed_at", in(-50),
                      "pushing_since", in(-49), "upload_by", in(-45), "reason", UI_NODE_EVIL, "claimed_by",
                      "n1", "sha256", "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855",
-                     "size_bytes", 40280, "attempts", 1);
+                     "size_bytes", 40280, "attempts", 1, "answer", "rejected");
 }
 
 static json_t *file_on_hold(void)
@@ -136,6 +136,12 @@ static json_t *events(void)
                      41);
 }
 
+static json_t *inbound(void)
+{
+    return json_pack("{s:[{s:i,s:o,s:s,s:s,s:s}]}", "inbound", "id", 3, "begun_at", in(-12), "name",
+                     "RET.ach", "state", "failed", "reason", UI_NODE_EVIL);
+}
+
 static json_t *items(const char *key)
 {
     return json_pack("{s:[{s:i,s:o,s:s,s:s,s:s,s:i,s:s,s:s}]}", key, "item", 7, "time", in(-9), "transfer",
@@ -160,6 +166,7 @@ static json_t *document(const struct web *w, enum request_kind kind)
            : kind == REQUEST_EVENTS          ? events()
            : kind == REQUEST_EXCEPTIONS_LIST ? items("exceptions")
            : kind == REQUEST_RETURNS_LIST    ? items("returns")
+           : kind == REQUEST_INBOUND_LIST    ? inbound()
            : kind == REQUEST_CHANGES_LIST    ? items("changes")
                                              : json_object();
 }

@@ -134,14 +134,16 @@ static void forms_are_checked(void **state)
     assert_form(by_name_lines, 3, "");
     assert_form(by_header_lines, 1, "");
     assert_form(TEXTS(S("{name} {answer} *")), "");
+    assert_form(TEXTS(S("{name}"), S("{batch} {answer}")), "ack_forms: {batch} stands in the first line");
     assert_form(TEXTS(S("{name}{answer}")), "ack_forms: between two placeholders stands some text");
     assert_form(TEXTS(S("{name} {name} {answer}")), "ack_forms: a placeholder stands in a line once");
     assert_form(TEXTS(S("{name} {status}")),
-                "ack_forms: {name}, {origin}, {date}, {modifier}, {answer} and {reason} are known");
+                "ack_forms: {name}, {origin}, {date}, {modifier}, {batch}, {answer} and {reason} are known");
     assert_form(TEXTS(S("{name}")), "ack_forms: lines: {answer} must say what became of the file");
     assert_form(TEXTS(S("{date} {modifier} {answer}")),
                 "ack_forms: lines: {name}, or {origin}, {date} and {modifier}, must say which file is meant");
-    assert_form(TEXTS(S("File"), S("{name} {answer}")), "ack_forms: each line has a placeholder");
+    assert_form(TEXTS(S("{name} {answer}"), S("File")),
+                "ack_forms: each line behind the first has a placeholder");
     assert_form(TEXTS(S("{name}  {answer}")), "ack_forms: one blank stands for any number of them");
 }
 

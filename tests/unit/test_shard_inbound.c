@@ -475,7 +475,7 @@ static void test_more_files_than_a_page(void **state)
     (void)state;
     for (int deletes = 0; deletes < 2; deletes++) {
         struct world *w = world_with_inbound(deletes, NULL);
-        char name[8];
+        char name[16];
         w->page_names = 3;
         for (int i = 10; i < 20; i++) {
             (void)snprintf(name, sizeof name, "R%d", i);

@@ -220,6 +220,7 @@ static void build_for_two_replicas(void **state)
 static void build_holds_nothing(void **state)
 {
     static const char *const rows[] = {"replicas: [n1, n2, n3]", "hold: [acme]",
+                                       "screening: {url: \"https://localhost/screen\", secret: s}",
                                        "hold_when: [{name: look, first_payment: yes}]",
                                        "exposure: [{name: enough, soft_cents: 1, hard_cents: 2}]"};
     struct cli_run *f = *state;

@@ -29,11 +29,11 @@ static void raise_level(struct catalog_rig *r)
 
 static void is_days_within_bounds(void **state)
 {
-    static const char *const bad[] = {"89d", "36526d", "7y", "2557", "0d", "[90d]", "99999999999999999999d"};
+    static const char *const bad[] = {"99d", "36526d", "7y", "2557", "0d", "[90d]", "99999999999999999999d"};
     struct catalog_rig *r = catalog_rig_new(3);
     struct catalog_plan plan;
     (void)state;
-    assert_int_equal(catalog_rig_plan(r, "retention: 90d\n", &plan), SG_INVALID);
+    assert_int_equal(catalog_rig_plan(r, "retention: 100d\n", &plan), SG_INVALID);
     assert_non_null(strstr(r->why, "retention: is of level 2 and the cluster stands at level 1"));
     raise_level(r);
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {

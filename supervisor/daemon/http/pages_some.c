@@ -266,7 +266,7 @@ void http_show_holds(struct http_visit *v)
 /* --- What came back ------------------------------------------------------------------------------------------------ */
 
 static const enum request_kind back_kinds[] = {REQUEST_EXCEPTIONS_LIST, REQUEST_RETURNS_LIST,
-                                               REQUEST_CHANGES_LIST};
+                                               REQUEST_CHANGES_LIST, REQUEST_INBOUND_LIST};
 #define BACK_KINDS (sizeof back_kinds / sizeof back_kinds[0])
 
 static void show_returns(struct http_visit *v)
@@ -277,6 +277,7 @@ static void show_returns(struct http_visit *v)
         p->shards[i].exceptions = q[0].document;
         p->shards[i].returns = q[1].document;
         p->shards[i].changes = q[2].document;
+        p->shards[i].inbound = q[3].document;
         p->shards[i].why = q[0].why;
     }
     finish(v, VIEW_RETURNS, "Returns", "/ui/returns?", ui_show_returns);

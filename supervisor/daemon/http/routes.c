@@ -69,6 +69,7 @@ static const struct http_route routes[] = {
     READ("/v1/ledger/{aba}", REQUEST_LEDGER, "date stale"),
 
     READ("/v1/returns/{aba}", REQUEST_RETURNS_LIST, "from limit stale"),
+    READ("/v1/limits/{aba}", REQUEST_LIMITS_SHOW, "stale"),
     READ("/v1/return-rates/{aba}", REQUEST_RETURNS_RATES, "stale"),
     READ("/v1/returns/{aba}/{id}", REQUEST_RETURNS_SHOW, "reveal stale"),
     READ("/v1/changes/{aba}", REQUEST_CHANGES_LIST, "from limit stale"),

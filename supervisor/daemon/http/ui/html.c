@@ -132,10 +132,11 @@ void ui_state(struct bytes *out, const char *state)
     static const struct {
         const char *look, *states;
     } looks[] = {
-        {"good", " ok up healthy uploaded confirmed "},
-        {"busy", " closed sealed claimed staged starting installing joins "},
+        {"good", " ok up healthy uploaded confirmed acknowledged done "},
+        {"busy", " closed sealed claimed staged starting installing joins fetching stored reading pended "},
         {"odd", " degraded drained rebuilding waits leaves unconfirmed "},
-        {"bad", " hold late missed stopped no-leader unreachable down refused unavailable abandoned "},
+        {"bad", " hold late missed stopped no-leader unreachable down refused unavailable abandoned rejected "
+                "partly failed "},
     };
     char word[40];
     const char *look = "plain";

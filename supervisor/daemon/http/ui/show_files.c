@@ -13,6 +13,16 @@ static void show_totals(struct ui_table *t, const json_t *file)
     ui_money(t->out, ui_number(file, "credit_cents"));
 }
 
+/* A file that is uploaded may be rejected all the same. */
+static void show_state(struct bytes *out, const json_t *file)
+{
+    ui_state(out, ui_text(file, "state"));
+    if (ui_text(file, "answer")[0] != '\0') {
+        html_put(out, " ");
+        ui_state(out, ui_text(file, "answer"));
+    }
+}
+
 static void show_row(struct ui_table *t, const char *aba, const json_t *file)
 {
     struct bytes *out = t->out;
@@ -23,7 +33,7 @@ static void show_row(struct ui_table *t, const char *aba, const json_t *file)
     ui_cell(t);
     html_put(out, "%s", ui_text(file, "window"));
     ui_cell(t);
-    ui_state(out, ui_text(file, "state"));
+    show_state(out, file);
     if (json_is_true(json_object_get(file, "overdue"))) {
         html_put(out, " ");
         ui_state(out, "late");
@@ -116,6 +126,10 @@ static void show_way(struct bytes *out, const json_t *f)
                   strcmp(state, "abandoned") == 0 ? "Given up" : "On hold: a person must decide",
                   ui_text(f, "abandoned_at"), ui_text(f, "reason"));
     }
+    if (ui_text(f, "answer")[0] != '\0') {
+        show_step(out, true, false, "Answered by the bank", ui_text(f, "answered_at"),
+                  ui_text(f, "answer_reason"));
+    }
     if (confirmation[0] != '\0') {
         bool is_confirmed = strcmp(confirmation, "confirmed") == 0;
         show_step(out, is_confirmed, is_uploaded && !is_confirmed, "Confirmed by the bank",
@@ -128,7 +142,7 @@ static void show_facts(struct bytes *out, const json_t *f)
 {
     const json_t *returned = json_object_get(f, "returned");
     html_put(out, "<dl class=\"figures\"><div><dt>State<dd>");
-    ui_state(out, ui_text(f, "state"));
+    show_state(out, f);
     html_put(out, "</div><div><dt>Payments<dd>");
     ui_count(out, ui_number(f, "entries"));
     html_put(out, "</div><div><dt>Debit<dd>");

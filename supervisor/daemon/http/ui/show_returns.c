@@ -40,6 +40,34 @@ static void show_list(struct bytes *out, const char *aba, const char *caption, c
     ui_table_end(&t);
 }
 
+static void show_inbound(struct bytes *out, const char *aba, const json_t *list)
+{
+    static const char *const heads[] = {"Time", "File", "State", "Items", "More"};
+    struct ui_table t;
+    size_t i;
+    json_t *file;
+    if (json_array_size(list) == 0) {
+        return;
+    }
+    ui_table_begin(&t, out, "Files from the bank", heads, 5);
+    json_array_foreach(list, i, file)
+    {
+        ui_row(&t);
+        ui_cell(&t);
+        ui_time(out, ui_text(file, "begun_at"));
+        ui_cell(&t);
+        html_put(out, "%s", ui_text(file, "name"));
+        ui_cell(&t);
+        ui_state(out, ui_text(file, "state"));
+        ui_cell(&t);
+        ui_count(out, ui_number(file, "items") + ui_number(file, "odd"));
+        ui_cell(&t);
+        html_put(out, "%s ", ui_text(file, "reason"));
+        ui_command(out, "shardgate inbound show %s %lld", aba, ui_number(file, "id"));
+    }
+    ui_table_end(&t);
+}
+
 void ui_show_returns(struct bytes *out, const struct ui_shard *shards, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -47,7 +75,8 @@ void ui_show_returns(struct bytes *out, const struct ui_shard *shards, size_t co
         const json_t *open = json_object_get(s->exceptions, "exceptions");
         const json_t *returns = json_object_get(s->returns, "returns");
         const json_t *changes = json_object_get(s->changes, "changes");
-        if (s->why == NULL &&
+        const json_t *inbound = json_object_get(s->inbound, "inbound");
+        if (s->why == NULL && json_array_size(inbound) == 0 &&
             json_array_size(open) + json_array_size(returns) + json_array_size(changes) == 0) {
             continue;
         }
@@ -57,6 +86,7 @@ void ui_show_returns(struct bytes *out, const struct ui_shard *shards, size_t co
         show_list(out, s->routing_number, "A person must decide", open, "advice");
         show_list(out, s->routing_number, "Payments that came back", returns, NULL);
         show_list(out, s->routing_number, "To be changed before the next payment", changes, NULL);
+        show_inbound(out, s->routing_number, inbound);
         html_put(out, "</section>\n");
     }
     html_put(out, "<p>How many of each originator's debits come back: ");

@@ -54,12 +54,12 @@ bool ui_is_held(const json_t *row);
 /* One routing number; what was not asked is NULL, as is what could not be had: then why says so. */
 struct ui_shard {
     const char *routing_number;
-    const json_t *shard;                          /* shards show */
-    const json_t *windows;                        /* windows list */
-    const json_t *files;                          /* files list */
-    const json_t *events;                         /* events */
-    const json_t *exceptions, *returns, *changes; /* Their lists. */
-    const json_t **holds;                         /* files show, of those on hold. */
+    const json_t *shard;                                    /* shards show */
+    const json_t *windows;                                  /* windows list */
+    const json_t *files;                                    /* files list */
+    const json_t *events;                                   /* events */
+    const json_t *exceptions, *returns, *changes, *inbound; /* Their lists. */
+    const json_t **holds;                                   /* files show, of those on hold. */
     size_t holds_count;
     const char *why;
 };

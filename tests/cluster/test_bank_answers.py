@@ -1,0 +1,181 @@
+"""What a bank may say, as its people type it and as its operator prints it; and what an operator of ours then sees and does."""
+
+import os
+
+from bank import Bank
+from harness import A, Cluster, check, main, same, settings, transfer, transfers, until
+from returned import returned
+
+FORMS = """
+      - lines: ["*ACKNOWLEDGEMENT OF ACH FILE DEPOSITS*", "*FILE STATUS: {answer}", "*IMMEDIATE ORIGIN: {origin}",
+                "*FILE CREATION DATE: {date}", "*FILE ID MODIFIER: {modifier}", "I{reason}"]
+        acknowledged: [FILE ACCEPTED WITH NO ERRORS]
+        partly: ["FILE ACCEPTED WITH * LEVEL ERRORS"]
+        pended: ["FILE PENDED*"]
+        rejected: ["FILE REJECTED*"]
+      - lines: ["{name};{batch};{answer}"]
+        acknowledged: [OK]
+        rejected: [REJECTED]"""
+
+
+class Desk:
+    """A running cluster, and a bank with a directory for us."""
+
+    def __init__(self, c, **more):
+        self.c, self.bank = c, Bank(c, A)
+        self.outbox = os.path.join(self.bank.dir, "outbox")
+        os.makedirs(self.outbox)
+        c.start()
+        c.run("upgrade", "finalize")
+        self.configure(**more)
+
+    def configure(self, **more):
+        self.c.apply(settings(A, more={"inbound": f"[{{dir: {self.outbox}, every: 1s}}]", **more}))
+
+    def send(self, payments):
+        count = len(self.bank.files())
+        self.c.accept(payments)
+        self.c.run("windows", "close", A)
+        self.c.wait_files(A, "uploaded", count + 1)
+        return self.bank.files()[-1]
+
+    def inbound(self):
+        return self.c.ask("inbound", "list", A)["inbound"]
+
+    def put(self, data):
+        """By hand; returns when it is read."""
+        count = len(self.inbound())
+        with open(os.path.join(self.c.dir, f"brought{count}"), "wb") as f:
+            f.write(data)
+        self.c.run("inbound", "put", A, f.name)
+        until("it is read", lambda: (rows := self.inbound())[count:] and rows[0]["state"] == "done")
+
+    def alerts(self):
+        return [e["text"] for e in self.c.ask("events", A)["events"] if e["kind"] == "alert"]
+
+    def kinds(self):
+        return sorted(t["kind"] for t in self.c.troubles())
+
+
+def printed(sent, status, error):
+    """The Federal Reserve's report as it goes to a printer: records of 81 characters, and no line ends."""
+    head = sent.data.decode()
+    records = ["1          ******  ACKNOWLEDGEMENT OF ACH FILE DEPOSITS  ******", f"4FILE STATUS: {status}", "Z",
+               "5IMMEDIATE ORIGIN NAME:  ACME", f"6IMMEDIATE ORIGIN:       {A[:4]}-{A[4:8]}-{A[8]}",
+               f"8FILE CREATION DATE:     {head[25:27]}/{head[27:29]}/{head[23:25]}", f"AFILE ID MODIFIER:       {head[33]}",
+               f"GFILE STATUS: {status}", f"I{error}"]
+    return (f"{'AJ001A01A08052  ':>24}" + "".join(f"{r:81}" for r in records)).encode()
+
+
+def test_rejected_files_and_batches():
+    with Cluster() as c:
+        d = Desk(c, ack_forms=FORMS)
+        first = d.send(transfers(A, 2))
+        d.put(printed(first, "FILE REJECTED WITH FILE LEVEL ERRORS", "FC104-INCOMPLETE BLOCKING ON FILE"))
+        shown = c.ask("files", "show", 1, "--shard", A)
+        same([shown["answer"], shown["answer_reason"]], ["rejected", "FC104-INCOMPLETE BLOCKING ON FILE"], "the operator's answer")
+        same(d.kinds(), ["rejected"], "status tells of it")
+        c.run("files", "requeue", 1, "--shard", A)
+        same(d.kinds(), [], "until a person has acted")
+
+        second = d.send([transfer(A, entry_description=text) for text in ("B", "C", "D")])
+        d.put(f"{second.name};1;OK\n{second.name};2;REJECTED\n{second.name};3;REJECTED\n".encode())
+        shown = c.ask("files", "show", 2, "--shard", A)
+        same([shown["answer"], shown["answer_reason"]], ["partly", "batch 2 REJECTED; batch 3 REJECTED"], "by batch")
+        c.run("files", "requeue", 2, "--shard", A, status=4)  # The bank pays the other batches.
+        d.put(f"{second.name};4;REJECTED\n".encode())
+        same(sum("batch" in text for text in d.alerts()), 2, "a batch that is rejected later is told, too")
+
+
+def test_files_that_fail_or_change():
+    with Cluster() as c:
+        d = Desk(c)
+        path = os.path.join(d.outbox, "today")
+        with open(path, "wb") as f:
+            f.truncate(300 << 20)
+        until("status tells of it", lambda: d.kinds() == ["inbound"])
+        check("can't be taken" in d.alerts()[0], f"an alert: {d.alerts()}")
+        for count, text in ((2, "one\n"), (3, "another one\n")):
+            with open(path, "w", encoding="ascii") as f:
+                f.write(text)
+            until("it is fetched", lambda n=count: [f["state"] for f in d.inbound()] == ["done"] * (n - 1) + ["failed"])
+        check("inbound" not in d.kinds(), "the bank has mended it")
+        check("other bytes under this name" in d.alerts()[-1], f"an alert: {d.alerts()}")
+
+
+def test_every_code_of_every_account():
+    """Returns with the codes R01 to R53 and changes with C01 to C14, each about every kind of account and side."""
+    kinds = [(a, s) for a in ("checking", "savings", "ledger", "loan") for s in ("credit", "debit") if (a, s) != ("loan", "debit")]
+    codes = [f"R{n:02}" for n in (*range(1, 54), *range(80, 86), 90)] + [f"C{n:02}" for n in range(1, 15)]
+    others = [f"R{n}" for n in range(61, 78)] + [f"C{n}" for n in range(61, 70)]  # Between the banks: for a person.
+    with Cluster() as c:
+        d = Desk(c)
+        sent = d.send([transfer(A, account_type=a, side=s) for _ in codes + others for a, s in kinds])
+        by_kind = sorted(range(len(sent.entries)), key=lambda i: sent.entries[i].code)
+        code_of = {place: (codes + others)[i % len(codes + others)] for i, place in enumerate(by_kind)}
+        d.put(returned(sent.data, [(place, code, "", None) for place, code in code_of.items()]))
+        told = [row for verb in ("returns", "changes", "exceptions") for row in c.ask(verb, "list", A, "--limit", 1000)[verb]]
+        same({(r["transfer"], r["code"], r.get("fault")) for r in told},
+             {(sent.entries[p].id, code, "for_a_person" if code in others else None) for p, code in code_of.items()}, "items")
+        back = [sent.entries[p] for p, code in code_of.items() if code[0] == "R" and code in codes]
+        same(c.ask("ledger", A)["returned"], {"entries": len(back), "debit_cents": sum(e.amount for e in back if e.code[1] == "7"),
+                                              "credit_cents": sum(e.amount for e in back if e.code[1] == "2")}, "cents")
+        same(c.ask("returns", "rates", A)["rates"][0]["over"], ["unauthorized", "overall"], "3 of 100 are not above the limit")
+
+
+def test_strict_but_for_named_slips():
+    def with_line(data, number, change):
+        lines = data.split(b"\n")
+        return b"\n".join(lines[:number] + [change(lines[number])] + lines[number + 1:])
+
+    slips = {"check-digit": lambda data: with_line(data, 2, lambda x: x[:11] + b"%d" % ((x[11] - 47) % 10) + x[12:]),
+             "characters": lambda data: data.replace(b"799R", b"799r"),
+             "trace-number": lambda data: with_line(data, 3, lambda x: x[:-2] + b"99"),
+             "record-length": lambda data: with_line(data, 5, bytes.rstrip),
+             "line-end": lambda data: data.replace(b"\n", b""),
+             "blocking": lambda data: data.replace(b"9" * 94 + b"\n", b"")}
+    with Cluster() as c:
+        d = Desk(c)
+        sent = d.send(transfers(A, 2 * len(slips)))
+        for i, (name, slip) in enumerate(slips.items()):
+            for place, lenient in ((2 * i, [name]), (2 * i + 1, [other for other in slips if other != name])):
+                d.configure(inbound_lenient=f"[{', '.join(lenient)}]")
+                d.put(slip(returned(sent.data, [(place, "R03", "", None)])))
+        found = c.ask("exceptions", "list", A)["exceptions"]
+        same(sorted(x["rule"] for x in found), sorted(slips), "each slip is told where it is not forgiven, and only there")
+        same(c.ask("ledger", A)["returned"]["entries"], 2 * len(slips) - 3, "an entry with a slip of its own changes nothing")
+        item = next(x["item"] for x in found if x["rule"] == "characters")
+        check("record" not in c.ask("returns", "show", A, item), "a record may have an account anywhere")
+        check(c.ask("returns", "show", A, item, "--reveal")["record"].startswith("799r03"), "the record that is wrong")
+
+
+def test_prenotes_retries_and_a_dead_node():
+    with Cluster() as c:
+        d = Desk(c, refuse_after="[R03]")
+        shut, changed, debit = transfer(A, prenote=True, amount=0), transfer(A, prenote=True, amount=0), transfer(A, side="debit")
+        sent = d.send([shut, changed, debit])
+        retry = {"id": "again", "routing_number": A, "retries": debit["id"]}
+        check("would pay twice" in c.submit([retry])[0]["reason"], "a debit that did not come back is not tried again")
+        d.put(returned(sent.data, [(0, "R03", "", None), (1, "C01", "4410024", None), (2, "R01", "", None)]))
+        c.accept([retry])
+        live = transfer(A, account=shut["account"])
+        refused = c.submit([live, transfer(A, account=changed["account"], after_prenote=changed["id"])])
+        same([(r["outcome"], r.get("field"), r.get("rule")) for r in refused],
+             [("rejected", "account", "mandatory-field"), ("rejected", "after_prenote", "payment")], "behind the prenotes")
+        c.run("receivers", "allow", A, 1, "--reason", "opened anew")
+        c.accept([live])
+        change = c.ask("returns", "show", A, 2, "--reveal")
+        same([change[key] for key in ("account", "rdfi", "account_type", "individual_id")],
+             [changed[key] for key in ("account", "rdfi", "account_type", "individual_id")], "the fields as they were")
+        d.put(b"no file\n")
+        verbs = ("inbound", "returns", "changes", "exceptions")
+        online = [c.ask(verb, "list", A)[verb] for verb in verbs]
+        c.hashes_equal(A)
+        c.nodes[0].terminate()
+        c.nodes[0].wait_end()
+        check(all(online), "there is something of each")
+        same([c.ask(verb, "list", A, "--data-dir", c.nodes[0].name)[verb] for verb in verbs], online, "from its files")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,128 @@
+"""The verbs for files without a cluster: 'ach build' beside an independent builder, and what 'ach check' and 'ach diff' see."""
+
+import datetime
+import json
+import os
+import random
+import string
+
+import plain_ach
+from harness import A, B, ROOT, Cluster, check, main, routing_number, same, settings, transfer
+from returned import returned
+
+BANK = {"routing_number": A, "destination_name": "FABLE BANK", "origin_name": "ACME ANVILS"}
+COMPANIES = {"acme": ("ACME ANVILS", "1234567890"), "zeta": ("ABLE WORKS", "1987654321")}
+CONFIG = (settings(A, windows={A: [("SD1", "14:15")]}).replace("[acme]", "[acme, zeta]")
+          .replace("shards:", '  zeta: {company_name: ABLE WORKS, company_id: "1987654321"}\nshards:'))
+MONDAY = datetime.datetime(2026, 11, 30, 14, 0)
+ROUNDS = 150
+
+
+def build(c, payments, at=MONDAY, more=(), status=0, config=CONFIG):
+    with open(os.path.join(c.dir, "cluster.yaml"), "w", encoding="ascii") as f:
+        f.write(config)
+    return c.run("ach", "build", "-", "--config", "cluster.yaml", "--shard", A, "--at", f"{at:%Y-%m-%dT%H:%M}", *more,
+                 given="".join(json.dumps(t) + "\n" for t in payments), status=status)
+
+
+def random_transfer(rng, today):
+    def text(most):
+        rest = rng.choices(string.ascii_letters + string.digits + " -*\\", k=rng.randrange(most))
+        return rng.choice(string.ascii_letters) + "".join(rest)
+
+    sec = rng.choice(["PPD", "CCD", "CTX", "WEB", "TEL", "ARC", "BOC", "POP", "RCK"])
+    is_check = sec in ("ARC", "BOC", "POP", "RCK")
+    side = "debit" if is_check or sec == "TEL" else rng.choice(["debit", "credit"])
+    t = transfer(A, originator=rng.choice(list(COMPANIES)), sec=sec, side=side, rdfi=routing_number(rng.randrange(999)),
+                 entry_description="REDEPCHECK" if sec == "RCK" else rng.choice(["RENT", "Rent", "rent ", "FEES"]),
+                 account_type=rng.choice(["checking", "savings", "ledger"] + ["loan"] * (side == "credit")),
+                 account=text(17), name=text(16 if sec == "CTX" else 22), individual_id=text(15),
+                 amount=rng.randrange(1, 249_999 if is_check else 10 ** rng.randint(1, 10)), same_day=rng.random() < 0.2)
+    if is_check:
+        del t["individual_id"]
+        t["check_serial"] = text(9)
+    if sec == "POP":
+        t.update(terminal_city="NYC", terminal_state="NY")
+    if sec in ("WEB", "TEL"):
+        t["payment_type"] = rng.choice("RS")
+    if sec in ("PPD", "CCD", "CTX", "WEB") and rng.random() < 0.4:
+        t["addenda"] = [text(80) for _ in range(rng.randint(1, 12) if sec == "CTX" else 1)]
+        t["amount"] *= sec not in ("CCD", "CTX") or rng.random() < 0.7
+    if not is_check and rng.random() < 0.1:
+        t.update(prenote=True, amount=0)
+    if rng.random() < 0.4:
+        t["effective_date"] = str(today + datetime.timedelta(rng.randint(-2, 6)))
+    return t
+
+
+def test_the_same_bytes_as_a_plain_builder():
+    rng = random.Random(11)
+    days = [d for n in range(3650) if plain_ach.is_banking_day(d := datetime.date(2026, 1, 1) + datetime.timedelta(n))]
+    with Cluster() as c:
+        for i in range(ROUNDS):
+            at = datetime.datetime.combine(rng.choice(days), datetime.time(rng.randrange(20), rng.randrange(60)))
+            payments = [transfer(A)] + [random_transfer(rng, at.date()) for _ in range(rng.randrange(60))]
+            before, trace = rng.randrange(26), rng.randint(1, 9_000_000)
+            made = build(c, payments, at, ("--files-today", before, "--trace", trace)).stdout
+            wanted = plain_ach.build(payments, BANK, COMPANIES, at, string.ascii_uppercase[before], trace)
+            for number, pair in enumerate(zip(made.split("\n"), wanted.split("\n")), 1):
+                same(*pair, f"round {i}, line {number}")
+            same(len(made), len(wanted), f"round {i}, size")
+            if i % 10 == 0:
+                c.run("ach", "check", "-", given=made)
+
+
+def test_a_golden_file_of_all_classes():
+    with Cluster() as c, open(os.path.join(ROOT, "tests/golden/classes.jsonl"), encoding="ascii") as payments, \
+            open(os.path.join(ROOT, "tests/golden/classes.ach"), encoding="ascii") as golden:
+        same(build(c, map(json.loads, payments)).stdout, golden.read(), "classes.ach")
+
+
+def test_each_payment_has_its_outcome():
+    payments = [transfer(A), transfer(A, effective_date="2026-12-21"), transfer(B), transfer(A, amount=-1)]
+    with Cluster() as c:
+        told = json.loads(build(c, payments, MONDAY.replace(minute=15), ("-o", "json", "--trace", 77), status=1).stdout)
+        same([t["outcome"] for t in told["transfers"]], ["in_file", "later", "other_shard", "refused"], "outcomes")
+        same([told["transfers"][0][key] for key in ("file", "trace")], [f"ACH-{A}-20261130-SD1-A.ach", "0000077"], "where")
+        check("2 payments are in no file" in build(c, payments[:3]).stderr, "people hear of those that are left out")
+        check("other_shard" in build(c, payments[:3], more=("--out", "out")).stdout, "and see them beside the files")
+        check("has no window NOPE" in build(c, payments[:1], more=("--window", "NOPE"), status=1).stderr, "an unknown window")
+        streams = "    streams: {a: {match: {originators: [acme]}}, z: {match: {originators: [zeta]}}, rest: {}}\n"
+        named = CONFIG + streams.replace("{match", '{file_name: "{originator}-{date}-{modifier}.ach", match')
+        told = json.loads(build(c, [transfer(A), transfer(A, originator="zeta")], more=("-o", "json"), config=named).stdout)
+        same([f["name"] for f in told["files"]], ["acme-20261130-A.ach", "zeta-20261130-B.ach"], "names by originator")
+
+
+def test_a_stream_has_directories_of_its_own():
+    """Its drop_dir is called as the shard's inbound directory is, at another endpoint."""
+    config = (CONFIG.replace("originators:\n", "  other: {kind: directory, drop_dir: in, staging_dir: staged}\noriginators:\n", 1) +
+              "    inbound: [{dir: in}]\n    streams: {debits: {match: {side: debit}, endpoint: other}, rest: {}}\n")
+    with Cluster() as c:
+        check("\n627" in build(c, [transfer(A, side="debit")], config=config).stdout, "its file is made")
+
+
+def test_check_and_diff():
+    def rules(text, *more):
+        return [f["rule"] for f in json.loads(c.cli("ach", "check", "-", "-o", "json", *more, given=text).stdout)["files"][0]["findings"]]
+
+    with Cluster() as c:
+        made = build(c, [transfer(A, addenda=["INVOICE 7"], amount=100, effective_date="2026-12-02")]).stdout
+        same([rules(made), rules(made, "--as-of", "2026-11-27")], [[], ["effective-date"]], "two banking days ahead, and three")
+        same(rules(made, "--as-of", "2026-11-28"), [], "what comes on a Saturday is processed on Monday")
+        debit = build(c, [transfer(A, side="debit")]).stdout
+        same([rules(debit), rules(debit, "--as-of", "2026-11-27")], [[], ["effective-date"]], "a debit: one day, and two")
+        same(rules(made.replace("SALARY    ", "ACCTVERIFY")), ["amount"], "a micro-entry of a dollar")
+        back = returned(made.encode(), [(0, "C01", "4410024", None)], MONDAY.date()).decode()
+        same([rules(back), rules(back.replace("798C01", "798X01"))], [[], ["addenda"]], "a code that is none")
+        same(c.ask("ach", "show", "-", "--reveal", given=back)["entries"][0]["corrected"], {"account": "4410024"}, "the change")
+        check("4410024" not in c.run("ach", "show", "-", given=back).stdout, "its account is masked")
+        with open(os.path.join(c.dir, "a.ach"), "w", encoding="ascii") as f:
+            f.write(made)
+        c.run("ach", "diff", "a.ach", "-", given=made.replace(f"{A[:8]}0000001\n705", f"{A[:8]}0000009\n705"))
+        for old, new in (("INVOICE 7", "INVOICE 8"), ("5220ACME", "5220ACNE"), ("LOCKS            1", "LOCKS          XY1")):
+            check(old in made, old)
+            c.run("ach", "diff", "a.ach", "-", given=made.replace(old, new), status=1)
+
+
+if __name__ == "__main__":
+    main()
