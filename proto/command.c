@@ -275,6 +275,7 @@ static const struct wire_field seal_fields[] = {
     {24, WIRE_U32, SEAL_AT(offsets_count), 0, FILE_LINES_MAX},
     {25, WIRE_U64, SEAL_AT(offsets_hash), 0, ENTRY_HASH_MODULUS - 1},
     {30, WIRE_SPAN, SEAL_AT(stream), 0, STREAM_NAME_SIZE_MAX},
+    {31, WIRE_U32, SEAL_AT(trace_last), 0, TRACE_SEQUENCE_MAX},
 };
 
 /* A body's members lie in struct command itself. */

@@ -79,6 +79,9 @@ struct command_seal {
     struct day creation_day;
     uint16_t creation_minute;
     uint32_t trace_start; /* First trace sequence number. */
+    /* Of a file whose members keep their own (transfer.trace_sequence): the last one. They ascend, and may have gaps. 0: the
+     * members have the shard's next ones, without gaps. From LEVEL_KEPT_TRACES on. */
+    uint32_t trace_last;
     uint64_t settings_version;
     struct span built_by; /* Node name. */
     uint64_t size_bytes;

@@ -127,6 +127,8 @@
 
 /* Payments of entry classes that are not interpreted go on as they came. */
 #define LEVEL_PASSED 2u
+/* Payments of NACHA files may keep their trace numbers. */
+#define LEVEL_KEPT_TRACES 2u
 
 /* A node keeps a journal before its stores, without which its votes and entries can't be known. */
 #define LEVEL_JOURNAL 2u

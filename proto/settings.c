@@ -300,6 +300,7 @@ static const struct wire_field shard_fields[] = {
     {40, WIRE_MANY, SHARD_AT(streams), 0, STREAMS_MAX, &stream_settings_message, SHARD_AT(streams_count)},
     {41, WIRE_ONE, SHARD_AT(screening), 0, 1, &screening_settings_message, SHARD_AT(screening.way.url)},
     {44, WIRE_BOOL, SHARD_AT(pass_foreign), 0, 1},
+    {45, WIRE_BOOL, SHARD_AT(keep_traces), 0, 1},
     {50, WIRE_BOOL, SHARD_AT(retired), 0, 1},
     {51, WIRE_BOOL, SHARD_AT(test), 0, 1},
     {52, WIRE_MANY, SHARD_AT(inbound), 0, INBOUNDS_MAX, &inbound_settings_message, SHARD_AT(inbound_count)},

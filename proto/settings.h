@@ -394,6 +394,7 @@ struct shard_settings {
     int same_day_deadline_minute; /* Of the local day, from 1; 0: the Federal Reserve's last one. */
     int64_t probe_before_ms;      /* The endpoint is probed so long before a close; 0: PROBE_BEFORE_MS. */
     bool keep_case;               /* text: keep. Names and descriptions are not put in upper case. */
+    bool keep_traces;  /* trace_numbers: keep. Payments of NACHA files keep theirs, in files of their own. */
     bool pass_foreign; /* foreign_batches: pass. Classes that are not interpreted go on as they come. */
     bool balanced;
     struct span reference; /* 8: reference code of the file header; may be empty. */
@@ -476,6 +477,11 @@ struct settings {
     struct rdfi_settings rdfi; /* Of the cluster. For the door alone. */
     /* Of one file: its stream, and what its payments have in common (shard/ach/stream.h). Not encoded. */
     struct span stream, lot;
+    enum {
+        FILE_TRACES_ANY,
+        FILE_TRACES_NEXT,
+        FILE_TRACES_KEPT
+    } traces;                    /* The same; ANY: no file is at hand. */
     struct hook_settings *hooks; /* Those that hear of this shard. */
     size_t hooks_count;
 };

@@ -53,8 +53,10 @@ struct transfer {
     struct span corrects;      /* Id of the one that the bank wants changed: the next one, as it should be. */
     struct span after_prenote; /* Id of the prenote to the same receiver, whose days it waits for. */
     uint64_t dishonors;        /* Number of the return (item_row) that it sends back; 0: it is a payment. */
-    bool hold;                 /* It is accepted as held: it goes when somebody has let it go. */
-    struct span metadata;      /* JSON text, never looked at. */
+    uint32_t
+        trace_sequence; /* Its NACHA file gave it this one, which it keeps; 0: it gets the next of its shard. */
+    bool hold;          /* It is accepted as held: it goes when somebody has let it go. */
+    struct span metadata; /* JSON text, never looked at. */
     /* Of a class that is passed on (sec_is_passed()): its batch header and its entry, a record each, as they came in a
      * file. addenda hold whole records then, too. What is said of it above is read out of these. */
     struct span records;

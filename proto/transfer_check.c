@@ -383,6 +383,13 @@ static bool check_original(const struct transfer *t, struct why *w)
     return true;
 }
 
+static bool check_trace_sequence(const struct transfer *t, struct why *w)
+{
+    return t->trace_sequence == 0 ||
+           (w->level >= LEVEL_KEPT_TRACES && t->trace_sequence <= TRACE_SEQUENCE_MAX) ||
+           refuse(w, "trace_sequence has more than seven digits, or is of a later level than the cluster's");
+}
+
 static bool check_hold(const struct transfer *t, struct why *w)
 {
     if (!t->hold) {
@@ -459,6 +466,7 @@ enum sg_err transfer_check(uint32_t level, const struct transfer *t, char *why, 
         check_discretionary,
         check_payment_type,
         check_effective_date,
+        check_trace_sequence,
         check_hold,
         check_metadata,
         check_addenda,

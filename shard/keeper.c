@@ -348,6 +348,10 @@ static void look_run(struct task *task)
     if (k->at_work || k->stopped || k->fetch.file != 0) {
         return; /* Files are kept in their order: those behind one that is fetched wait for it. */
     }
+    if (k->o.must_yield(k->o.impl)) {
+        again_after(k, KEEPER_YIELD_MS);
+        return;
+    }
     k->at_work = true;
     k->is_woken = false;
     loop_elsewhere(k->o.loop, WORKER_FILE, &keeping_new(k)->work);

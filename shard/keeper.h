@@ -40,6 +40,8 @@ struct keeper_options {
     uint64_t (*replica)(void *impl, unsigned n);
     void (*send)(void *impl, uint64_t node, const struct message *m);
     void (*damaged)(void *impl, const char *why);
+    bool (*must_yield)(
+        void *impl); /* To a leader that seals large files: the bank's cut-off waits for those. */
     void *impl;
 };
 

@@ -143,6 +143,11 @@ static void damaged(void *impl, const char *why)
     group_damaged(s->group, SG_CORRUPT, why);
 }
 
+static bool is_sealing(void *impl)
+{
+    return sealing_needs_room(&((struct shard *)impl)->duties.sealing);
+}
+
 static uint64_t replica(void *impl, unsigned n)
 {
     struct shard *s = impl;
@@ -222,6 +227,7 @@ static struct shard *shard_new(const struct shard_options *o)
         .replica = replica,
         .send = send_to,
         .damaged = damaged,
+        .must_yield = is_sealing,
         .impl = s,
     });
     s->auditor = auditor_new(&(struct auditor_options){

@@ -334,6 +334,7 @@ static enum sg_err seal_all(struct trial *t, char *why, size_t why_size)
         }
         bytes_release(&job.command);
         bytes_release(&job.further);
+        bytes_release(&job.built);
     }
     return err;
 }

@@ -101,6 +101,7 @@ static void arena_free_blocks(struct arena_block *block)
     while (block != NULL) {
         struct arena_block *next = block->next;
         if (!block->is_borrowed) {
+            mem_discard(block, sizeof *block + block->size);
             mem_free(block);
         }
         block = next;

@@ -147,6 +147,7 @@ void bytes_set(struct bytes *b, struct span s)
 
 void bytes_release(struct bytes *b)
 {
+    mem_discard(b->p, b->cap);
     mem_free(b->p);
     *b = BYTES_NONE;
 }

@@ -152,7 +152,9 @@
 #define KEPT_PIECE_BYTES (1u << 20)   /* Of a file's bytes in one record, written by one job. */
 #define KEPT_CHUNK_BYTES (256u << 10) /* And in one message. */
 #define KEEPER_ANSWER_MS 1000         /* A replica that sends no bytes for so long is left for the next. */
-#define KEEPER_RETRY_MS 5000          /* No room for the bytes of a file, or no reader free. */
+#define KEEPER_YIELD_MS \
+    100 /* While its leader seals large files a keeper looks so often whether that is over. */
+#define KEEPER_RETRY_MS 5000                      /* No room for the bytes of a file, or no reader free. */
 #define STORE_FREE_SPACE_MIN_BYTES (256ull << 20) /* New work is refused below it. */
 #define WRITER_LAZY_MS 3 /* A transaction of lazy jobs waits this long for company. */
 #define WRITER_BATCH_JOBS_MAX 4096
@@ -388,6 +390,7 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define SEAL_MEMBERS_MAX 10010   /* That one command names, and one row holds; */
 #define SEAL_NAMED_STEPS 4       /* usually those of so many steps, which each read that row. */
 #define DRAFT_ROWS_DROPPED 16    /* Of these, by one command, when there will be no such file. */
+#define SEALING_BUILT_MS 5000    /* The bytes of a large file wait so long for its upload to take them. */
 #define SEALING_UNDER_WAY 8      /* Commands of one file, on their way at once. */
 #define SEALING_VISITS_MAX 20000 /* Pending transfers that one look for members judges. */
 #define DONE_VISITS_MAX 1000     /* And those that are looked at again before a window is done. */

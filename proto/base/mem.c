@@ -1,9 +1,13 @@
 #include "proto/base/mem.h"
 
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "proto/base/check.h"
+#include "proto/base/limits.h"
 
 void *mem_alloc(size_t size)
 {
@@ -31,6 +35,16 @@ void *mem_realloc(void *p, size_t size)
 void mem_free(void *p)
 {
     free(p);
+}
+
+void mem_discard(void *p, size_t size)
+{
+    if (size < MEMORY_MAPPED_MIN_BYTES) {
+        return;
+    }
+    size_t page = (size_t)sysconf(_SC_PAGESIZE);
+    size_t skip = page - (uintptr_t)p % page; /* Whole pages only: the others hold what is malloc's. */
+    (void)madvise((char *)p + skip, (size - skip) / page * page, MADV_DONTNEED); /* Locked pages stay. */
 }
 
 char *mem_strdup(const char *s)

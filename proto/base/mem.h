@@ -18,6 +18,9 @@ void *mem_zalloc(size_t count, size_t size) __attribute__((malloc, returns_nonnu
 void *mem_realloc(void *p, size_t size) __attribute__((returns_nonnull));
 /* p may be NULL. */
 void mem_free(void *p);
+/* Before mem_free() of size bytes: a large piece's pages go back to the system now. malloc cuts such pieces from the heap of the
+ * thread that asks, and each worker would keep as much as the largest file that it ever built. */
+void mem_discard(void *p, size_t size);
 /* A copy of a C string, to be freed with mem_free(). */
 char *mem_strdup(const char *s) __attribute__((malloc, returns_nonnull));
 /* For libraries that allocate by themselves: ends the process unless they got

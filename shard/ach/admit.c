@@ -28,6 +28,12 @@ enum sg_err ach_admit(const struct settings *s, const struct transfer *t, struct
                        sec_name(t->sec));
         return SG_INVALID;
     }
+    if (t->trace_sequence != 0 && !s->shard.keep_traces) {
+        (void)snprintf(
+            why, why_size,
+            "trace_sequence: this routing number gives trace numbers anew (its key trace_numbers)");
+        return SG_INVALID;
+    }
     if (o == NULL || transfer_is_answer(t)) {
         return SG_OK;
     }

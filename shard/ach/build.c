@@ -23,6 +23,7 @@ struct file_writer {
     bool is_upper; /* Names and descriptions are put in upper case. */
     char odfi[9];
     int settles_minute;       /* Of its same-day entries; 0: not told. */
+    uint32_t first_sequence;  /* Of the first trace number; 0: none is written yet. */
     uint32_t sequence;        /* Of the next trace number, */
     uint32_t offset_sequence; /* and of that of the next offset: behind all others of the file. */
     struct ach_totals *totals;
@@ -279,6 +280,8 @@ static void write_entry(struct file_writer *w, struct batch_writer *b, const str
     }
     if (w->err == SG_OK) {
         CHECK(t->side == b->side);
+        w->sequence = t->trace_sequence != 0 ? t->trace_sequence : w->sequence;
+        w->first_sequence = w->first_sequence != 0 ? w->first_sequence : w->sequence;
         if (sec_is_passed(t->sec)) {
             write_passed(w, b, t);
         } else {
@@ -457,7 +460,7 @@ enum sg_err ach_build_slim(const struct settings *s, const struct ach_file_heade
         encode_base64(out);
     }
     uint64_t prefix = strtoull(w.odfi, NULL, 10) * (TRACE_SEQUENCE_MAX + 1);
-    totals->trace_first = prefix + header->trace_start;
+    totals->trace_first = prefix + w.first_sequence;
     totals->trace_last = prefix + (totals->offsets_count > 0 ? w.offset_sequence : w.sequence) - 1;
     return SG_OK;
 }

@@ -6,7 +6,7 @@
 
 /* Build one file from entries ordered by ach_order(). out's content is replaced,
  * totals filled. Entry i of the array gets the trace sequence
- * header->trace_start + i. Pure: the same arguments give the same bytes, on any
+ * header->trace_start + i, unless it keeps its own. Pure: the same arguments give the same bytes, on any
  * machine; what a later level writes otherwise asks s->level. Names and descriptions
  * are written in upper case, unless the settings keep theirs (before LEVEL_WRITTEN:
  * everything in upper case); spaces in account numbers are removed. With balanced

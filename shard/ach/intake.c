@@ -474,6 +474,26 @@ static void take_identification(struct transfer *t, struct span text)
     }
 }
 
+/* They go to the bank in the file's order, so they must ascend through all of its batches. A file that is forgiven its trace
+ * numbers gets new ones. */
+static void keep_trace(struct ach_intake *in, const struct settings *s, const struct ach_parsed_entry *e,
+                       struct transfer *t)
+{
+    char odfi[BH_ODFI_SIZE + 1];
+    if (!s->shard.keep_traces || is_forgiven(in, ACH_RULE_TRACE)) {
+        return;
+    }
+    ach_odfi(&s->shard, odfi);
+    t->trace_sequence = (uint32_t)(e->trace % (TRACE_SEQUENCE_MAX + 1));
+    if (t->trace_sequence <= (t > in->transfers ? t[-1].trace_sequence : 0) ||
+        e->trace / (TRACE_SEQUENCE_MAX + 1) != strtoull(odfi, NULL, 10)) {
+        check_tell(at(in, e->line), ACH_RULE_TRACE, COLUMN(ED_TRACE),
+                   "trace numbers that are kept begin with %s and ascend through the whole file: forgive "
+                   "trace-number, and new ones are written",
+                   odfi);
+    }
+}
+
 static void take_entry(struct ach_intake *in, const struct settings *s, struct company *c,
                        const struct ach_parsed_entry *e, struct arena *a)
 {
@@ -499,6 +519,7 @@ static void take_entry(struct ach_intake *in, const struct settings *s, struct c
         t->discretionary = kind;
     }
     take_identification(t, e->individual_id);
+    keep_trace(in, s, e, t);
     t->addenda = arena_array(a, e->addenda_count, sizeof *t->addenda);
     for (size_t i = 0; i < e->addenda_count; i++) {
         t->addenda[i] = e->addenda[i].text;

@@ -146,6 +146,7 @@ struct ach_entry ach_slim(struct ach_slims *s, const struct ach_entry *e)
         batch->records = arena_dup(s->arena, e->transfer->records);
         batch->sec = e->transfer->sec;
         batch->side = e->transfer->side;
+        batch->trace_sequence = e->transfer->trace_sequence; /* Only that there is one. */
         first->transfer = batch;
     }
     slim.transfer = first->transfer;
@@ -207,6 +208,9 @@ static key_order *order_of(const struct settings *s)
 
 bool ach_is_behind(const struct settings *s, const struct ach_entry *e, const struct ach_entry *last)
 {
+    if (e->transfer->trace_sequence != 0) {
+        return last->seq < e->seq && last->transfer->trace_sequence < e->transfer->trace_sequence;
+    }
     int order = order_of(s)(last, e, (void *)(uintptr_t)s);
     return order < 0 || (order == 0 && last->seq < e->seq);
 }
@@ -247,6 +251,18 @@ static void scatter(struct ach_entry *entries, size_t count, size_t batches)
     mem_free(next);
 }
 
+/* Neighbours of one rank are a batch. */
+static void number_runs(struct ach_entry *entries, size_t count)
+{
+    uint32_t run = 0;
+    uint32_t before = entries[0].batch;
+    for (size_t i = 0; i < count; i++) {
+        run += entries[i].batch != before;
+        before = entries[i].batch;
+        entries[i].batch = run;
+    }
+}
+
 /* Ranks of the keys, which are numbered as they came; keys that compare equal
  * share one. Returns how many there are. */
 static size_t rank(struct keys *k, const struct settings *s, uint32_t *ranks)
@@ -278,7 +294,9 @@ void ach_order(const struct settings *s, struct ach_entry *entries, size_t count
     for (size_t i = 0; i < count; i++) {
         entries[i].batch = ranks[entries[i].batch];
     }
-    if (batches > 1) {
+    if (entries[0].transfer->trace_sequence != 0) {
+        number_runs(entries, count);
+    } else if (batches > 1) {
         scatter(entries, count, batches);
     }
     mem_free(ranks);

@@ -23,6 +23,8 @@ struct ach_entry ach_slim(struct ach_slims *s, const struct ach_entry *e);
  * of each. The result depends on the content only, not on the order given, and on
  * nothing that is encrypted: of batches that are passed on, ach_goes_on() tells one from the next.
  *
+ * Entries that keep their trace numbers (all or none do) stay in the order of seq, and a batch ends where its header changes.
+ *
  * Before LEVEL_WRITTEN: by the originator's name in the configuration and the
  * description as it came instead. An originator that is not in the settings is
  * one without texts. */

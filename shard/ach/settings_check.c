@@ -225,6 +225,10 @@ static enum sg_err header_check(const struct settings *settings, char *why, size
                          "balanced: true is not supported; the bank must accept unbalanced files (it books "
                          "the offset itself)");
     }
+    if (s->balanced && s->keep_traces) {
+        return text_fail(why, why_size,
+                         "trace_numbers: keep leaves no numbers for the offsets of balanced: true");
+    }
     if (s->balanced && s->pass_foreign) {
         return text_fail(
             why, why_size,
@@ -271,6 +275,7 @@ static enum sg_err level_check(const struct settings *s, char *why, size_t why_s
         {s->shard.hold_count > 0, LEVEL_HOLDS, "hold is"},
         {s->shard.retired || s->shard.test, LEVEL_RETIRED, "retired and test are"},
         {s->shard.pass_foreign, LEVEL_PASSED, "foreign_batches: pass is"},
+        {s->shard.keep_traces, LEVEL_KEPT_TRACES, "trace_numbers: keep is"},
         {s->shard.exposure_count > 0, LEVEL_HOLDS, "exposure is"},
         {s->shard.hold_when_count > 0, LEVEL_HOLDS, "hold_when is"},
         {s->shard.refuse_after_count > 0, LEVEL_RETURNS, "refuse_after is"},

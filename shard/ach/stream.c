@@ -91,7 +91,7 @@ bool stream_take(struct settings *s, struct span name)
 struct span stream_lot(const struct settings *s, const struct transfer *t)
 {
     const struct stream_settings *stream = stream_find(&s->shard, s->stream);
-    if (stream == NULL || !stream->apart) {
+    if (t->trace_sequence == 0 && (stream == NULL || !stream->apart)) {
         return SPAN_NONE;
     }
     size_t n = ach_intake_is_payment(t->id) ? t->id.n : 0;

@@ -29,7 +29,7 @@ bool stream_has_window(const struct shard_settings *s, const struct stream_setti
 MUST_USE bool stream_take(struct settings *s, struct span name);
 
 /* What payments must have in common to go in one file, where the stream (taken by stream_take()) keeps apart what came
- * apart: the id of the NACHA file that t was handed in with, or else its originator. Borrowed from t; empty: nothing. */
+ * apart, or t keeps its trace number: the id of the NACHA file that t was handed in with, or else its originator. Borrowed from t; empty: nothing. */
 struct span stream_lot(const struct settings *s, const struct transfer *t);
 
 /* Endpoints that the streams name, each once and without the shard's own. Returns how many. */

@@ -216,6 +216,10 @@ static enum sg_err fields_check(const struct transfer *t, char *why, size_t why_
 /* Alone in a file under this shard's limits. */
 static enum sg_err size_check(const struct settings *s, const struct transfer *t, char *why, size_t why_size)
 {
+    if (t->trace_sequence != 0 && s->shard.balanced) {
+        return text_fail(why, why_size,
+                         "trace_sequence: a payment that keeps its trace number is in no balanced file");
+    }
     size_t lines = FRAME_LINES + 1 + t->addenda_count + (s->shard.balanced ? 1 : 0);
     size_t filled = (lines + ACH_BLOCKING_FACTOR - 1) / ACH_BLOCKING_FACTOR * ACH_BLOCKING_FACTOR;
     if (filled > s->shard.max_lines) {

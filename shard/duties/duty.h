@@ -102,7 +102,18 @@ struct duty_env {
     uint32_t key;      /* Of the log's counters when this leader became ready; what came since is its own. */
     struct duty_settings *settings; /* While ready; NULL: none in the log yet. */
     size_t outstanding_count;       /* Proposals, works and requests not yet answered. */
+    /* The large file that this leader has built last, so that its upload need not build it again. */
+    uint64_t built_file;
+    struct bytes built;
 };
+
+/* Those bytes, the caller's from now on, to be compared with what was sealed. Empty: they are of no file, or of another. */
+static inline struct bytes duty_take_built(struct duty_env *e, uint64_t file)
+{
+    struct bytes taken = e->built_file == file ? e->built : BYTES_NONE;
+    e->built = e->built_file == file ? BYTES_NONE : e->built;
+    return taken;
+}
 
 static inline bool duty_is_current(const struct duty_env *e, uint64_t term)
 {

@@ -34,10 +34,17 @@ static void on_timer(struct task *t)
     }
 }
 
+/* No upload has come for them: the file is held, or others are before it. */
+static void on_expiry(struct task *t)
+{
+    bytes_release(&CONTAINER_OF(t, struct sealing, expiry)->env->built);
+}
+
 void sealing_init(struct sealing *s, struct duty_env *env)
 {
     *s = (struct sealing){.env = env, .used_up_day = DAY_NONE};
     s->timer.run = on_timer;
+    s->expiry.run = on_expiry;
 }
 
 void sealing_start(struct sealing *s)
@@ -60,6 +67,11 @@ bool sealing_is_under_way(const struct sealing *s)
     return s->busy && s->tries == 0;
 }
 
+bool sealing_needs_room(const struct sealing *s)
+{
+    return s->is_large && s->tries == 0;
+}
+
 static void forget_further(struct sealing *s)
 {
     bytes_release(&s->further);
@@ -69,6 +81,9 @@ static void forget_further(struct sealing *s)
 void sealing_stop(struct sealing *s)
 {
     loop_cancel(s->env->loop, &s->timer);
+    loop_cancel(s->env->loop, &s->expiry);
+    bytes_release(&s->env->built);
+    s->is_large = false;
     s->busy = false;
     s->under_way = 0;
     s->is_failed = false;
@@ -300,6 +315,18 @@ static void work_run(struct work *work)
     sealing_run(&CONTAINER_OF(work, struct sealing_work, work)->job);
 }
 
+static void note_built(struct sealing *s, struct sealing_job *j)
+{
+    s->is_large = j->built.n > 0 || (s->is_large && j->outcome == SEALING_MORE);
+    if (j->built.n > 0) {
+        bytes_release(&s->env->built);
+        s->env->built_file = j->file;
+        s->env->built = j->built;
+        j->built = BYTES_NONE;
+        loop_after(s->env->loop, &s->expiry, SEALING_BUILT_MS);
+    }
+}
+
 static void work_done(struct work *work)
 {
     struct sealing_work *w = CONTAINER_OF(work, struct sealing_work, work);
@@ -310,8 +337,10 @@ static void work_done(struct work *work)
         forget_further(s);
         s->further = w->job.further;
         w->job.further = BYTES_NONE;
+        note_built(s, &w->job);
         finish(s, &w->job);
     }
+    bytes_release(&w->job.built);
     bytes_release(&w->job.command);
     bytes_release(&w->job.further);
     mem_free(w->parked);
@@ -380,5 +409,7 @@ void sealing_look(struct sealing *s)
         retry_later(s, sg_err_text(err));
     } else if (count > 0) {
         start(s);
+    } else {
+        s->is_large = false;
     }
 }

@@ -32,6 +32,8 @@
 struct sealing {
     struct duty_env *env;
     struct task timer;
+    struct task expiry;       /* Of env->built. */
+    bool is_large;            /* The window at work has a file that is sealed in steps. */
     bool is_of_file;          /* The commands under way are a SEAL or SEAL_STEPs. */
     bool busy;                /* Work elsewhere or commands are under way. */
     uint32_t under_way;       /* So many commands. */
@@ -56,6 +58,8 @@ void sealing_stop(struct sealing *s);
 void sealing_look(struct sealing *s);
 /* Is a file being made, and has it not failed? Another leader would begin it anew. */
 bool sealing_is_under_way(const struct sealing *s);
+/* Are large files being made, one behind the other? Each is in memory whole, so other work on whole files should wait. */
+bool sealing_needs_room(const struct sealing *s);
 /* A person changed something: try the parked windows again. */
 void sealing_unpark(struct sealing *s);
 
@@ -94,6 +98,8 @@ struct sealing_job {
     struct window_id window;
     struct bytes command; /* Encoded; release it. */
     struct bytes further; /* Commands to follow that one, each behind its size in 4 bytes; release it, too. */
+    uint64_t file;        /* Of a SEAL in steps: its number, */
+    struct bytes built;   /* and its bytes; release them. */
     size_t misfits_count; /* That all of these set aside. */
     /* Of walk_window; in: what was judged before, out: what is judged when the command
      * is applied. Of another window it begins anew. */

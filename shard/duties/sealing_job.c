@@ -10,6 +10,7 @@
 #include "shard/ach/window.h"
 #include "shard/duties/misfits.h"
 #include "shard/duties/sealing.h"
+#include "shard/state/match.h"
 
 #define MINUTES_A_DAY 1440
 
@@ -184,7 +185,10 @@ static void encode_seal(struct draft *d, const char *name)
     c.seal.modifier = d->file.header.modifier;
     c.seal.creation_day = d->file.header.creation_day;
     c.seal.creation_minute = (uint16_t)d->file.header.creation_minute;
-    c.seal.trace_start = d->file.header.trace_start;
+    c.seal.trace_start = (uint32_t)(d->file.totals.trace_first % TRACE_PREFIX);
+    if (d->settings.traces == FILE_TRACES_KEPT) {
+        c.seal.trace_last = (uint32_t)(d->file.totals.trace_last % TRACE_PREFIX);
+    }
     c.seal.settings_version = d->window->settings_version;
     c.seal.built_by = c.node;
     c.seal.stream = d->settings.stream;
@@ -211,6 +215,11 @@ static void encode_seal(struct draft *d, const char *name)
     if (c.seal.in_steps && !FAULT_BUG("members-unnamed")) {
         add_names(j, &c.seal, members, d->count);
         add_steps(j, c.seal.file, d->count, c.seal.members_count, 0);
+    }
+    if (c.seal.in_steps) {
+        j->file = c.seal.file;
+        j->built = d->file.file;
+        d->file.file = BYTES_NONE;
     }
     j->outcome = SEALING_FILE;
 }
@@ -262,7 +271,7 @@ static void seal(struct draft *d)
     if (!choose_modifier(d)) {
         return;
     }
-    d->file.header.trace_start = d->counters.next_trace;
+    d->file.header.trace_start = d->settings.traces == FILE_TRACES_KEPT ? 1 : d->counters.next_trace;
     size_t found = d->count;
     d->count = ach_fit(&d->settings, d->entries, found, d->file.header.trace_start);
     if (d->count == 0 &&

@@ -465,7 +465,6 @@ void rebuild_end(struct group *g);
 void apply_start(struct group *g);
 /* Of a new leader, or an heir on its way there: has the store commit the rows that it inherits. */
 void apply_inherit(struct group *g);
-MUST_USE enum sg_err applied_row_put(struct rows *r, const struct applied_row *row);
 #define APPLIED_KEY_SIZE 9
 struct span applied_row_key(uint64_t place, uint8_t key[APPLIED_KEY_SIZE]);
 /* SG_CORRUPT: not a row. Spans point into data. */

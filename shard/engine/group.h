@@ -129,6 +129,7 @@ struct applied_row {
     bool has_set;         /* false: written by a version that knew none. */
 };
 MUST_USE enum sg_err applied_row_get(struct rows *r, struct applied_row *out);
+MUST_USE enum sg_err applied_row_put(struct rows *r, const struct applied_row *row);
 /* The same where something was applied for certain: a row that is not there is damage. */
 MUST_USE enum sg_err applied_row_expect(struct rows *r, struct applied_row *out);
 

@@ -44,12 +44,16 @@ struct processing member_processing(const struct window_row *w, const struct com
     return (struct processing){.day = seal->creation_day, .same_day_over = seal->same_day_over};
 }
 
-/* Is it for the file at hand, whose stream and lot the settings say? */
+/* Is it for the file at hand, whose stream, lot and kind of trace numbers the settings say? */
 static bool is_for_file(const struct settings *s, const struct member *m)
 {
-    bool is_its =
-        span_eq(s->stream, m->stream) && (s->lot.n == 0 || span_eq(s->lot, stream_lot(s, &m->transfer)));
-    return s->stream.n == 0 || is_its || FAULT_BUG("streams-mixed");
+    bool is_kept = m->transfer.trace_sequence != 0;
+    bool is_of_lot = s->lot.n == 0 || span_eq(s->lot, stream_lot(s, &m->transfer));
+    if (s->traces != FILE_TRACES_ANY &&
+        (is_kept != (s->traces == FILE_TRACES_KEPT) || (is_kept && !is_of_lot))) {
+        return false;
+    }
+    return s->stream.n == 0 || (span_eq(s->stream, m->stream) && is_of_lot) || FAULT_BUG("streams-mixed");
 }
 
 /* Has what it is about changed since it was accepted, so that it must not go any more? closes: the day of its window. */
@@ -275,7 +279,9 @@ static void take(struct file_share *f, struct settings *s, const struct member *
     if (f->entries.n == 0) {
         CHECK(stream_take(s, m->stream)); /* It came out of these settings. */
         s->lot = arena_dup(f->arena, stream_lot(s, &m->transfer));
+        s->traces = m->transfer.trace_sequence != 0 ? FILE_TRACES_KEPT : FILE_TRACES_NEXT;
     }
+    f->trace_last = m->transfer.trace_sequence;
     const struct ach_entry whole = {
         .transfer = &m->transfer, .seq = m->seq, .effective = m->effective, .same_day = m->same_day};
     struct ach_entry slim = ach_slim(f->slims, &whole);
@@ -310,6 +316,9 @@ enum sg_err state_window_file(struct rows *r, const struct window_row *w, struct
         if (err != SG_OK) {
             break;
         }
+        /* Parts of a NACHA file may have been accepted out of their order: those behind the break get another file. */
+        bool is_back = fit == FIT_MEMBER && f->trace_last != 0 && m.transfer.trace_sequence <= f->trace_last;
+        fit = is_back ? FIT_APART : fit;
         if (fit == FIT_MEMBER) {
             take(f, settings, &m);
             f->is_full = is_full(f, &settings->shard);
@@ -362,4 +371,38 @@ enum sg_err state_file_members_from(struct rows *r, uint64_t file, uint64_t plac
     *count = is_there ? row.count - (size_t)(place - row.first) : 0;
     *out = is_there ? row.seqs + (place - row.first) : NULL;
     return err;
+}
+
+/* Kept numbers ascend, so a member stands no further back than it would without gaps: that place is tried first. */
+enum sg_err state_member_of_trace(struct rows *r, const struct command_seal *file, uint32_t trace,
+                                  uint64_t *seq)
+{
+    struct arena a = ARENA_INIT;
+    enum sg_err err = SG_OK;
+    uint64_t low = 0;
+    uint64_t high = seal_has_trace(file, trace) ? trace - file->trace_start + 1 : 0;
+    high = high < file->totals.entries ? high : file->totals.entries;
+    *seq = 0;
+    for (uint64_t place = high - 1; low < high && *seq == 0; place = low + (high - low) / 2) {
+        struct transfer_row row;
+        struct transfer t = {.trace_sequence = trace};
+        uint64_t *members = NULL;
+        size_t count = 0;
+        arena_reset(&a);
+        err = state_file_members_from(r, file->file, place, &a, &members, &count);
+        if (err == SG_OK && count > 0 && file->trace_last != 0) {
+            struct state_key key = key_number(TABLE_TRANSFERS, members[0]);
+            err = store_get_transfer(r, members[0], &a, &row);
+            err =
+                err == SG_OK ? store_decoded(r, &key, "transfer", transfer_decode(row.encoded, &a, &t)) : err;
+        }
+        if (err != SG_OK || count == 0) {
+            break;
+        }
+        *seq = t.trace_sequence == trace ? members[0] : 0;
+        low = t.trace_sequence < trace ? place + 1 : low;
+        high = t.trace_sequence > trace ? place : high;
+    }
+    arena_release(&a);
+    return err == SG_NOTFOUND ? SG_OK : err; /* The file goes after its retention. */
 }

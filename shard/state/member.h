@@ -22,6 +22,12 @@
 struct processing member_processing(const struct window_row *w, const struct command_seal *seal,
                                     uint32_t level);
 
+/* The sequence part of the trace number of the member at this place. */
+static inline uint32_t member_trace(const struct command_seal *seal, size_t place, const struct transfer *t)
+{
+    return seal->trace_last != 0 ? t->trace_sequence : seal->trace_start + (uint32_t)place;
+}
+
 /* Judge one transfer (a row in state PENDING) for a file that is made then; NULL:
  * only whether it is a member. With the settings of one stream's file (stream_take()) members are those that may
  * be in it; with others, those of every stream of the window. true: out is filled, its transfer in the arena. The

@@ -51,7 +51,7 @@ static struct file_row totals_row(struct apply *a, const struct settings *s, con
     t.seal.totals = (struct file_totals){.batches = 0};
     t.seal.offsets_count = 0;
     t.seal.offsets_hash = 0;
-    t.seal.trace_start = 0;
+    t.seal.trace_start = t.seal.trace_last = 0;
     t.seal.confirm_by_ms = 0;
     bytes_release(&text);
     return t;

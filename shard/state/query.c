@@ -470,12 +470,10 @@ enum sg_err state_modifier(struct rows *r, struct day creation_day, char *out)
     return err;
 }
 
-/* Trace numbers ascend within a file without gaps. */
 static bool takes_trace(const struct list *l, const void *row)
 {
     const struct file_row *f = row;
-    return f->totals_of == 0 && l->trace >= f->seal.trace_start &&
-           l->trace - f->seal.trace_start < f->seal.totals.entries;
+    return f->totals_of == 0 && seal_has_trace(&f->seal, l->trace);
 }
 
 enum sg_err state_file_of_trace(struct rows *r, struct page *page, uint32_t trace, struct arena *a,
@@ -489,7 +487,6 @@ enum sg_err state_file_of_trace(struct rows *r, struct page *page, uint32_t trac
                               .trace = trace};
     struct store_walk walk;
     struct file_row *found = NULL;
-    struct members_row members = {.count = 0};
     size_t count = 0;
     *seq = 0;
     store_walk_backwards(&walk, r, TABLE_FILES, page->after);
@@ -498,10 +495,7 @@ enum sg_err state_file_of_trace(struct rows *r, struct page *page, uint32_t trac
         return err;
     }
     *out = found[0];
-    size_t at = trace - out->seal.trace_start;
-    err = store_get_members_at(r, out->seal.file, at, a, &members);
-    *seq = err == SG_OK && at - members.first < members.count ? members.seqs[at - members.first] : 0;
-    return err;
+    return state_member_of_trace(r, &out->seal, trace, seq);
 }
 
 /* --- Events --------------------------------------------------------------------------- */

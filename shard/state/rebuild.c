@@ -72,7 +72,7 @@ static bool is_as_sealed(const struct file_rebuild *b, const struct transfer_row
                          const struct transfer *t, size_t i, struct effective *effective)
 {
     char why[WHY_SIZE];
-    return row->file == b->file.seal.file && row->trace == b->file.seal.trace_start + i &&
+    return row->file == b->file.seal.file && row->trace == member_trace(&b->file.seal, i, t) &&
            is_dated(b, row, t, effective) && ach_validate(&b->settings, t, why, sizeof(why)) == SG_OK;
 }
 
@@ -332,4 +332,11 @@ enum sg_err state_file_bytes(struct rows *r, uint64_t file, struct bytes *out, c
         return err;
     }
     return state_file_rebuild(r, file, out, why, why_size);
+}
+
+enum sg_err state_file_confirm(struct rows *r, uint64_t file, struct bytes *bytes, char *why, size_t why_size)
+{
+    uint64_t size_bytes;
+    bool is_right = bytes->n > 0 && state_file_compare(r, file, span_bytes(bytes), &size_bytes) == SG_OK;
+    return is_right ? SG_OK : state_file_bytes(r, file, bytes, why, why_size);
 }

@@ -16,6 +16,7 @@
 struct trace_range {
     uint64_t file;
     uint32_t first, entries, all;
+    uint32_t kept_last; /* As command_seal.trace_last: such a file has gaps, and no offsets. */
 };
 
 /* What was looked up stays, because the items of a file are about few of ours. */
@@ -53,7 +54,8 @@ static enum sg_err more_ranges(struct tracer *t)
         err = err == SG_OK ? store_file_of(t->rows, t->before, value, &arena, &f) : err;
         if (err == SG_OK && f.totals_of == 0) {
             struct trace_range range = {f.seal.file, f.seal.trace_start, f.seal.totals.entries,
-                                        f.seal.totals.entries + f.seal.offsets_count};
+                                        f.seal.totals.entries + f.seal.offsets_count, f.seal.trace_last};
+            range.all = range.kept_last != 0 ? range.kept_last - range.first + 1 : range.all;
             bytes_append(&t->ranges, &range, sizeof range);
         }
         arena_reset(&arena);
@@ -164,14 +166,22 @@ static enum sg_err find_payment(struct tracer *t, const struct ach_item *item, s
     enum sg_err err = find_range(t, trace, &at, &range);
     while (err == SG_OK && range != NULL && !fits) {
         struct command_item found = blank;
-        bool balances = trace - range->first >= range->entries;
-        err = balances ? SG_OK : find_member(t, range->file, trace - range->first, &found.seq);
+        bool balances = range->kept_last == 0 && trace - range->first >= range->entries;
+        if (range->kept_last != 0) {
+            const struct command_seal seal = {.file = range->file,
+                                              .trace_start = range->first,
+                                              .trace_last = range->kept_last,
+                                              .totals.entries = range->entries};
+            err = state_member_of_trace(t->rows, &seal, trace, &found.seq);
+        } else if (!balances) {
+            err = find_member(t, range->file, trace - range->first, &found.seq);
+        }
         err = err == SG_OK ? compare(t->rows, item, &found, &fits) : err;
         if (is_newest || fits) {
             *out = found;
             *is_offset = balances;
         }
-        is_newest = false;
+        is_newest = is_newest && range->kept_last != 0 && found.seq == 0; /* It has a gap there. */
         err = err == SG_OK && !fits ? find_range(t, trace, &at, &range) : err;
     }
     return err;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "proto/base/fault.h"
 #include "shard/ach/order.h"
 #include "shard/ach/stream.h"
 #include "shard/state/counters.h"
@@ -52,6 +53,9 @@ static const char *judge_numbers(const struct apply *a, const struct command_sea
 /* A durable counter that wraps only where a file would not fit. */
 static const char *judge_trace(const struct apply *a, const struct command_seal *s)
 {
+    if (s->trace_last != 0) { /* Its members say them: judge_member(). */
+        return a->command->level >= LEVEL_KEPT_TRACES ? NULL : "no trace numbers are kept under this level";
+    }
     uint64_t room = (uint64_t)TRACE_SEQUENCE_MAX - a->counters.next_trace + 1;
     uint64_t wanted = (uint64_t)s->totals.entries + s->offsets_count;
     uint32_t start = wanted <= room ? a->counters.next_trace : 1;
@@ -154,7 +158,8 @@ static enum sg_err take_lot(struct apply *a, struct seal_work *s, size_t from)
     struct transfer_row row;
     struct transfer t;
     const struct stream_settings *stream = stream_find(&s->settings.shard, s->settings.stream);
-    if (stream == NULL || !stream->apart) {
+    s->settings.traces = s->seal->trace_last != 0 ? FILE_TRACES_KEPT : FILE_TRACES_NEXT;
+    if (s->seal->trace_last == 0 && (stream == NULL || !stream->apart)) {
         return SG_OK;
     }
     enum sg_err err = store_get_transfer(a->rows, seq, a->arena, &row);
@@ -210,6 +215,11 @@ static enum sg_err judge_member(struct apply *a, struct seal_work *s, size_t i, 
     if (err == SG_OK && s->conflict == NULL && last->seq != 0 && !is_behind(s, m, last)) {
         s->conflict = "its members are not in the file's order, or a transfer is in it twice";
     }
+    if (err == SG_OK && s->conflict == NULL && s->seal->trace_last != 0 &&
+        ((i == 0 && m->transfer.trace_sequence != s->seal->trace_start) ||
+         (i + 1 == s->seal->totals.entries && m->transfer.trace_sequence != s->seal->trace_last))) {
+        s->conflict = "its trace numbers are not those that its members keep";
+    }
     if (err != SG_OK || s->conflict != NULL) {
         return err;
     }
@@ -233,7 +243,7 @@ enum sg_err seal_judge_members(struct apply *a, struct seal_work *s, size_t from
     for (size_t i = from; err == SG_OK && s->conflict == NULL && i < upto; i++) {
         size_t at = (i - from) % 2;
         arena_reset(&scratch[at]);
-        members[1 - at].seq = s->seal->in_steps ? members[1 - at].seq : 0;
+        members[1 - at].seq = s->seal->in_steps || s->seal->trace_last != 0 ? members[1 - at].seq : 0;
         err = judge_member(a, s, i, &scratch[at], &members[1 - at], &members[at]);
     }
     arena_release(&scratch[0]);
@@ -337,7 +347,8 @@ static enum sg_err seal_member(struct apply *a, const struct seal_work *s, size_
     waiting_take(a, row.stream, t.side, t.amount);
     row.stream = s->seal->stream; /* Its own may be gone. */
     row.file = s->seal->file;
-    row.trace = s->seal->trace_start + (uint32_t)i;
+    row.trace =
+        FAULT_BUG("kept-trace-by-place") ? s->seal->trace_start + (uint32_t)i : member_trace(s->seal, i, &t);
     row.effective = effective_of(s, i, &t);
     transfer_move(&row, TRANSFER_SEALED);
     counters_move(&a->counters, TRANSFER_PENDING, TRANSFER_SEALED, t.side, t.amount);
@@ -418,7 +429,9 @@ static enum sg_err count_in_window(struct apply *a, struct seal_work *s)
 static void advance_counters(struct apply *a, const struct command_seal *s)
 {
     uint32_t next = s->trace_start + s->totals.entries + s->offsets_count;
-    a->counters.next_trace = next > TRACE_SEQUENCE_MAX ? 1 : next;
+    if (s->trace_last == 0) {
+        a->counters.next_trace = next > TRACE_SEQUENCE_MAX ? 1 : next;
+    }
     a->counters.next_file++;
 }
 

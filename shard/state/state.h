@@ -68,6 +68,16 @@ struct transfer_query {
 /* A page of them, newest first. SG_NOKEY: names are encrypted, and r->keys can't tell them. */
 MUST_USE enum sg_err state_transfers_find(struct rows *r, struct page *page, const struct transfer_query *q,
                                           struct arena *a, struct transfer_row **out, size_t *count);
+/* Does the range of this file's trace numbers hold this sequence part? Those of its offsets don't count. */
+static inline bool seal_has_trace(const struct command_seal *file, uint32_t trace)
+{
+    return trace >= file->trace_start &&
+           (file->trace_last != 0 ? trace <= file->trace_last
+                                  : trace - file->trace_start < file->totals.entries);
+}
+/* The member that the file gave it to. *seq 0: none. */
+MUST_USE enum sg_err state_member_of_trace(struct rows *r, const struct command_seal *file, uint32_t trace,
+                                           uint64_t *seq);
 /* The newest file (of a page with rows_max 1) that has this trace number, by its sequence part, and
  * whose it is. seq 0: there is none among those looked at. */
 MUST_USE enum sg_err state_file_of_trace(struct rows *r, struct page *page, uint32_t trace, struct arena *a,
@@ -115,6 +125,7 @@ struct file_share {
     struct arena *arena;
     struct ach_slims *slims;
     struct bytes entries; /* struct ach_entry */
+    uint32_t trace_last;  /* Of the last one, if it keeps its own; else 0. */
     uint64_t apart;       /* The first one that is for another file: that begins there; 0: none was met. */
     uint64_t lines;
     int64_t sums[SIDES];
@@ -299,6 +310,9 @@ MUST_USE enum sg_err state_file_rebuild(struct rows *r, uint64_t file, struct by
  * SHA-256; rebuilt where it does not, or what it keeps is damaged. */
 MUST_USE enum sg_err state_file_bytes(struct rows *r, uint64_t file, struct bytes *out, char *why,
                                       size_t why_size);
+/* The same, unless bytes are those that were sealed already. */
+MUST_USE enum sg_err state_file_confirm(struct rows *r, uint64_t file, struct bytes *bytes, char *why,
+                                        size_t why_size);
 /* What this replica keeps of a file, decrypted with r->keys, uncompared. SG_NOTFOUND: nothing;
  * SG_CORRUPT, SG_NOKEY, SG_IO: out is empty. */
 MUST_USE enum sg_err state_kept_read(struct rows *r, uint64_t file, struct bytes *out);

@@ -439,7 +439,7 @@ static void rebuild_run(struct work *work)
     r.rows.level_built_min = b->level_built_min;
     r.rows.keys = b->keys;
     b->err = b->is_encrypted ? state_encrypted_bytes(&r.rows, b->file, &b->data)
-                             : state_file_bytes(&r.rows, b->file, &b->data, b->why, sizeof b->why);
+                             : state_file_confirm(&r.rows, b->file, &b->data, b->why, sizeof b->why);
     if (b->err == SG_CORRUPT) {
         (void)snprintf(b->why, sizeof b->why, "%s", kv_damage());
     }
@@ -471,10 +471,9 @@ void upload_rebuild(struct upload *u)
 {
     struct uploads *us = u->uploads;
     CHECK(u->data.p == NULL);
-    struct upload_build *b = mem_zalloc(1, sizeof *b);
-    b->work.run = rebuild_run;
-    b->work.done = rebuild_done;
-    b->uploads = us;
+    struct upload_build *b = mem_alloc(sizeof *b);
+    *b = (struct upload_build){.work = {.run = rebuild_run, .done = rebuild_done}, .uploads = us};
+    b->data = u->is_encrypted ? BYTES_NONE : duty_take_built(us->env, u->file);
     b->kv = us->env->kv;
     b->group = us->env->routing_number.n;
     b->level_built_min = us->env->level_built_min;

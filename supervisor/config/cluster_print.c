@@ -120,6 +120,7 @@ static void print_shard(const struct shard_settings *s, struct bytes *out)
         bytes_printf(out, "    max_ahead: %ud\n", s->max_ahead_days);
     }
     bytes_printf(out, "    text: %s\n", s->keep_case ? "keep" : "upper");
+    bytes_printf(out, "%s", s->keep_traces ? "    trace_numbers: keep\n" : "");
     if (s->pass_foreign) {
         bytes_printf(out, "    foreign_batches: pass\n");
     }

@@ -20,6 +20,7 @@ static const char *const day_words[] = {"banking-days", "every-day", NULL};
 static const char *const line_end_words[] = {"lf", "crlf", "none", NULL};
 static const char *const text_words[] = {"upper", "keep", NULL};
 static const char *const foreign_words[] = {"refuse", "pass", NULL};
+static const char *const trace_words[] = {"anew", "keep", NULL};
 static const char *const required_words[] = {"no", "yes", NULL};
 static const char *const unknown_words[] = {"refuse", "create", "park", NULL};
 
@@ -278,47 +279,23 @@ static bool read_preferred(struct yaml_reader *r, const struct yaml_node *shard,
     return true;
 }
 
-static const char *const shard_keys[] = {"endpoint",
-                                         "destination_name",
-                                         "origin",
-                                         "origin_name",
-                                         "odfi",
-                                         "originators",
-                                         "replicas",
-                                         "preferred",
-                                         "windows",
-                                         "missed_window",
-                                         "file_name",
-                                         "output",
-                                         "limits",
-                                         "balanced",
-                                         "text",
-                                         "foreign_batches",
-                                         "same_day_deadline",
-                                         "probe_before",
-                                         "reference",
-                                         "prenote_wait",
-                                         "lead_days",
-                                         "max_ahead",
-                                         "hold",
-                                         "exposure",
-                                         "hold_when",
-                                         "refuse_after",
-                                         "return_rates",
-                                         "streams",
-                                         "screening",
-                                         "retired",
-                                         "test",
-                                         "inbound",
-                                         "inbound_lenient",
-                                         "ack_forms",
-                                         NULL};
+static const char *const shard_keys[] = {
+    "endpoint",      "destination_name",  "origin",       "origin_name",
+    "odfi",          "originators",       "replicas",     "preferred",
+    "windows",       "missed_window",     "file_name",    "output",
+    "limits",        "balanced",          "text",         "foreign_batches",
+    "trace_numbers", "same_day_deadline", "probe_before", "reference",
+    "prenote_wait",  "lead_days",         "max_ahead",    "hold",
+    "exposure",      "hold_when",         "refuse_after", "return_rates",
+    "streams",       "screening",         "retired",      "test",
+    "inbound",       "inbound_lenient",   "ack_forms",    NULL};
 
 static bool read_shard(struct yaml_reader *r, const struct yaml_pair *pair, struct shard_settings *out)
 {
     const char *why = "";
     int letters = 1;
     int foreign = 1;
+    int traces = 1;
     uint64_t prenote_wait = 0;
 
     *out = (struct shard_settings){.line = (uint32_t)pair->line};
@@ -343,10 +320,12 @@ static bool read_shard(struct yaml_reader *r, const struct yaml_pair *pair, stru
     (void)yaml_bool(r, pair->value, "test", &out->test);
     (void)yaml_choice(r, pair->value, "text", text_words, &letters);
     (void)yaml_choice(r, pair->value, "foreign_batches", foreign_words, &foreign);
+    (void)yaml_choice(r, pair->value, "trace_numbers", trace_words, &traces);
     (void)yaml_duration(r, pair->value, "probe_before", &out->probe_before_ms);
     (void)yaml_days(r, pair->value, "max_ahead", 1, MAX_AHEAD_DAYS_MAX, &out->max_ahead_days);
     out->keep_case = letters == 2;
     out->pass_foreign = foreign == 2;
+    out->keep_traces = traces == 2;
     out->prenote_wait_days = (uint32_t)prenote_wait;
     return yaml_texts(r, pair->value, "originators", SHARD_ORIGINATORS_MAX, NAME_SIZE_MAX, &out->originators,
                       &out->originators_count) &&

@@ -58,8 +58,6 @@ enum sg_err view_entry_find(struct view *v, uint64_t file, struct span entry, ui
     struct arena a = ARENA_INIT;
     struct transfer_row row;
     struct file_row f;
-    uint64_t *members = NULL;
-    size_t count = 0;
     char text[24];
     char *end;
     enum sg_err err = state_transfer_by_id(v->rows, entry, &a, &row);
@@ -68,11 +66,8 @@ enum sg_err view_entry_find(struct view *v, uint64_t file, struct span entry, ui
         uint64_t trace = strtoull(span_cstr(entry, text, sizeof text), &end, 10);
         trace %= (uint64_t)TRACE_SEQUENCE_MAX + 1;
         err = *end == '\0' ? state_file(v->rows, file, &a, &f) : SG_NOTFOUND;
-        bool is_in =
-            err == SG_OK && trace >= f.seal.trace_start && trace - f.seal.trace_start < f.seal.totals.entries;
-        err = is_in ? state_file_members_from(v->rows, file, trace - f.seal.trace_start, &a, &members, &count)
-                    : SG_NOTFOUND;
-        *seq = err == SG_OK && count > 0 ? members[0] : 0;
+        err = err == SG_OK ? state_member_of_trace(v->rows, &f.seal, (uint32_t)trace, seq) : err;
+        err = err == SG_OK && *seq == 0 ? SG_NOTFOUND : err;
     }
     err = err == SG_OK ? state_member(v->rows, file, *seq, &a, &row) : err;
     arena_release(&a);

@@ -1,10 +1,13 @@
 """What a bank may say, as its people type it and as its operator prints it; and what an operator of ours then sees and does."""
 
+import datetime
 import os
 
-from bank import Bank
+import plain_ach
+from bank import AchFile, Bank
 from harness import A, Cluster, check, main, same, settings, transfer, transfers, until
 from returned import returned
+from test_build import BANK, COMPANIES
 
 FORMS = """
       - lines: ["*ACKNOWLEDGEMENT OF ACH FILE DEPOSITS*", "*FILE STATUS: {answer}", "*IMMEDIATE ORIGIN: {origin}",
@@ -74,9 +77,9 @@ def test_rejected_files_and_batches():
         d.put(printed(first, "FILE REJECTED WITH FILE LEVEL ERRORS", "FC104-INCOMPLETE BLOCKING ON FILE"))
         shown = c.ask("files", "show", 1, "--shard", A)
         same([shown["answer"], shown["answer_reason"]], ["rejected", "FC104-INCOMPLETE BLOCKING ON FILE"], "the operator's answer")
-        same(d.kinds(), ["rejected"], "status tells of it")
+        until("status tells of it", lambda: d.kinds() == ["rejected"])
         c.run("files", "requeue", 1, "--shard", A)
-        same(d.kinds(), [], "until a person has acted")
+        c.wait_untroubled()  # A person has acted.
 
         second = d.send([transfer(A, entry_description=text) for text in ("B", "C", "D")])
         d.put(f"{second.name};1;OK\n{second.name};2;REJECTED\n{second.name};3;REJECTED\n".encode())
@@ -99,7 +102,7 @@ def test_files_that_fail_or_change():
             with open(path, "w", encoding="ascii") as f:
                 f.write(text)
             until("it is fetched", lambda n=count: [f["state"] for f in d.inbound()] == ["done"] * (n - 1) + ["failed"])
-        check("inbound" not in d.kinds(), "the bank has mended it")
+        until("the bank has mended it", lambda: "inbound" not in d.kinds())
         check("other bytes under this name" in d.alerts()[-1], f"an alert: {d.alerts()}")
 
 
@@ -147,6 +150,40 @@ def test_strict_but_for_named_slips():
         item = next(x["item"] for x in found if x["rule"] == "characters")
         check("record" not in c.ask("returns", "show", A, item), "a record may have an account anywhere")
         check(c.ask("returns", "show", A, item, "--reveal")["record"].startswith("799r03"), "the record that is wrong")
+
+
+def test_trace_numbers_that_are_kept():
+    def companys(at, first, payments):
+        lines = plain_ach.build(payments, BANK, COMPANIES, at, "A", first).split("\n")
+        return "\n".join(x[:53] + "Z" + x[54:] if x[:1] == "5" and x.endswith("0000001") else x for x in lines)  # Sorts last.
+
+    now = datetime.datetime.now(datetime.timezone.utc)
+    now -= datetime.timedelta(minutes=2 * (now.minute > 50))  # Three minutes of one day.
+    one, other = transfers(A, 4, entry_description="AAA") + transfers(A, 1200), transfers(A, 2)
+    with Cluster() as c:
+        d = Desk(c, trace_numbers="keep")
+        texts = [companys(now, 501, one), companys(now + datetime.timedelta(minutes=1), 502, other)]
+        ids = [[r["id"] for r in c.ask("transfers", "submit", "-", given=text)["results"]] for text in texts]
+        again = companys(now + datetime.timedelta(minutes=2), 1, one[3:5]).replace(f"0{A[:8]}0000002\n", f"0{A[:8]}0000001\n")
+        refused = c.run("transfers", "submit", "-", "-o", "json", given=again, status=1)
+        check("ascend through the whole file" in refused.stdout, f"numbers that begin anew: {refused}")
+        c.run("transfers", "submit", "-", "--lenient", "trace-number", given=again)
+        for gap in (1, 700):
+            c.run("transfers", "cancel", ids[0][gap], "--shard", A)
+        c.run("windows", "close", A)
+        c.wait_files(A, "uploaded", 3)
+        sent = d.bank.files()
+        kept = [e for i, e in enumerate(AchFile("one", texts[0].encode()).entries) if i not in (1, 700)]
+        same([f.entries for f in sent[:2]], [kept, AchFile("other", texts[1].encode()).entries], "entries as they came")
+        same([e.trace[8:] for e in sent[2].entries], ["0000001", "0000002"], "the shard's own sequence is untouched")
+        check(all(c.ask("files", "verify", n, "--shard", A)["ok"] for n in (1, 2, 3)), "each is built again as it was")
+        places = (0, 1, 698, 699, len(kept) - 1)
+        day = datetime.datetime.strptime(sent[0].data.split(b"\n")[1][69:75].decode(), "%y%m%d").date()  # That they settle on.
+        d.put(returned(sent[0].data, [(place, "R03", "", None) for place in places], day))
+        d.put(returned(sent[1].data, [(0, "R03", "", None)], day))
+        same(sorted(r["transfer"] for r in c.ask("returns", "list", A)["returns"]),
+             sorted([ids[0][i] for i in (0, 2, 699, 701, len(one) - 1)] + [ids[1][0]]), "each return finds its payment")
+        same([t["id"] for t in c.ask("transfers", "find", A, "--trace", 503)["transfers"]], [ids[1][1], ids[0][2]], "by number")
 
 
 def test_prenotes_retries_and_a_dead_node():

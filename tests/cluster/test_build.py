@@ -15,6 +15,8 @@ COMPANIES = {"acme": ("ACME ANVILS", "1234567890"), "zeta": ("ABLE WORKS", "1987
 CONFIG = (settings(A, windows={A: [("SD1", "14:15")]}).replace("[acme]", "[acme, zeta]")
           .replace("shards:", '  zeta: {company_name: ABLE WORKS, company_id: "1987654321"}\nshards:'))
 MONDAY = datetime.datetime(2026, 11, 30, 14, 0)
+HOST_KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI" + "A" * 43
+SERVER = '{kind: sftp, host: bank.example, user: acme, key: key, host_keys: ["%s"], drop_dir: in, staging_dir: staged}' % HOST_KEY
 ROUNDS = 150
 
 
@@ -95,7 +97,7 @@ def test_each_payment_has_its_outcome():
 
 def test_a_stream_has_directories_of_its_own():
     """Its drop_dir is called as the shard's inbound directory is, at another endpoint."""
-    config = (CONFIG.replace("originators:\n", "  other: {kind: directory, drop_dir: in, staging_dir: staged}\noriginators:\n", 1) +
+    config = (CONFIG.replace("originators:\n", f"  other: {SERVER}\noriginators:\n", 1) +
               "    inbound: [{dir: in}]\n    streams: {debits: {match: {side: debit}, endpoint: other}, rest: {}}\n")
     with Cluster() as c:
         check("\n627" in build(c, [transfer(A, side="debit")], config=config).stdout, "its file is made")

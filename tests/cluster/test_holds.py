@@ -56,6 +56,7 @@ def test_one_payment_stops_no_file():
         aside = c.ask("transfers", "list", A, "--state", "quarantined")["transfers"]
         same([t["id"] for t in aside], [odd["id"]], "transfers list --state quarantined")
         check("nobody has asked" in aside[0]["held_why"], f"why: {aside[0]['held_why']}")
+        same(c.ask("ledger", A)["quarantined"], {"entries": 1, "debit_cents": 0, "credit_cents": 12399}, "set aside")
         c.run("status", "--check", status=7)
         check(any(e["kind"] == "transfer.quarantined" for e in c.ask("events", A)["events"]), "an event tells of it")
         for node in c.nodes:
@@ -64,6 +65,7 @@ def test_one_payment_stops_no_file():
         c.run("transfers", "release", A, odd["id"])
         c.run("windows", "close", A)
         c.wait_files(A, "uploaded", count=2)
+        same(c.ask("ledger", A)["quarantined"]["credit_cents"], 0, "set aside, in the end")
         ledger.settle(c, A, bank)
 
 
@@ -88,6 +90,8 @@ def test_rules_and_limits_hold_whoever_leads():
         same(outcome, ("accepted", "held"), "over the soft limit")
         check("exposure enough" in reason, f"the limit is named: {reason}")
         same(submit(4000)[1], ("rejected", None), "over the hard limit")
+        same([[x[key] for key in ("limit", "originator", "used_cents", "soft_cents", "hard_cents")]
+              for x in c.ask("limits", "show", A)["limits"]], [["enough", "acme", 5001, 5000, 9000]], "limits show")
 
 
 def test_a_shard_is_held_until_its_time_is_over():

@@ -2,11 +2,13 @@
 Each content counts once, and none that was never whole."""
 
 import os
+import re
 import threading
 
 import sshd
 from bank import Bank
-from harness import A, B, Cluster, check, main, same, settings, until
+from harness import A, B, Cluster, check, main, same, settings, transfers, until
+from returned import returned
 from vsftpd import Vsftpd
 
 PAGE_NAMES = 1024  # BANK_LIST_MAX
@@ -47,6 +49,19 @@ def stored(c, aba):
     return sorted(c.run("inbound", "get", aba, f["id"]).stdout for f in rows if f["size_bytes"] > 0)
 
 
+def return_one(c, banks, desks):
+    """A payment of each shard comes back, in a file that is written slowly and stays. Then its leader dies."""
+    for aba, bank in banks.items():
+        c.accept(transfers(aba, 1))
+        c.run("windows", "close", aba)
+        c.wait_files(aba, "uploaded")
+        desks[aba].write("RET.ach", returned(bank.one().data, [(0, "R02", "", None)]).decode(), parts=3)
+    for aba in banks:
+        until("it is matched", lambda a=aba: c.ask("returns", "list", a)["returns"])
+        same(os.listdir(desks[aba].place), ["RET.ach"], "the bank's copy")
+    c.leader(A).kill()
+
+
 def test_banks_at_work():
     with Cluster(settings={"secrets_dir": "secrets"}) as c:
         ssh, ftp = sshd.Sshd(c, place="sshd"), Vsftpd(c)
@@ -76,6 +91,16 @@ def test_banks_at_work():
             until("the bank's copies are gone", lambda d=desk: [n for n in os.listdir(d.place) if n[0] != "."] == [])
             same(stored(c, aba), sorted(desk.whole), "each content once, and no other")
         check(not c.troubles(), f"nothing for a person to do: {c.troubles()}")
+        for desk in desks.values():
+            os.makedirs(f"{desk.place}.seen")
+        for after in ("keep", "move {}.seen"):
+            c.apply(re.sub(r"dir: (\S+), kind: acks, after: delete, every: 2s",
+                           lambda m, a=after: f"dir: {m[1]}, after: {a.format(m[1])}, every: 1s", text))
+            if after == "keep":
+                return_one(c, banks, desks)
+        for aba, desk in desks.items():
+            until("the bank's copy is moved", lambda d=desk: os.listdir(f"{d.place}.seen") == ["RET.ach"])
+            same([c.ask("ledger", aba)["returned"]["entries"], c.ask("exceptions", "list", aba)["exceptions"]], [1, []], "once")
 
 
 def test_more_files_than_a_page():

@@ -5,6 +5,7 @@ What is asked at each step: all replicas have one digest, whichever program appl
 log; either program builds and uploads; nothing stops; and at the end the books agree.
 """
 
+import hashlib
 import os
 import random
 
@@ -86,6 +87,23 @@ def levels(c):
     return c.ask("upgrade", "status", to=[n for n in c.running() if n.bin is None])
 
 
+def finalize_between_seal_and_upload(c, bank):
+    """A file of level 1 waits, for its bank's directory is away. Another leader sends it under level 2."""
+    until("all before it are out", lambda: {f["state"] for f in c.files(A)} == {"uploaded"}, limit=60)
+    os.rename(bank.dir, f"{bank.dir}.away")
+    c.accept_noted(transfers(A, 3))
+    c.run("windows", "close", A)
+    waiting = until("it is sealed", lambda: [f for f in c.files(A) if f["state"] != "uploaded"])[0]
+    c.run("upgrade", "finalize")
+    until("both shards stand at level 2", lambda: all(c.ask("shards", "show", aba).get("level") == 2 for aba in (A, B)))
+    c.lead(A, c.others(c.leader(A))[0])
+    check(c.ask("files", "show", waiting["id"], "--shard", A)["state"] != "uploaded", "it has waited")
+    os.rename(f"{bank.dir}.away", bank.dir)
+    until("it is uploaded", lambda: {f["state"] for f in c.files(A)} == {"uploaded"}, limit=60)
+    same([hashlib.sha256(f.data).hexdigest() for f in bank.files() if f.name == waiting["name"]],
+         [c.ask("files", "show", waiting["id"], "--shard", A)["sha256"]], "the bytes that were sealed")
+
+
 def test_upgrade_node_by_node_and_back():
     old = level1()
     print(f"        seed {SEED}", flush=True)
@@ -126,9 +144,7 @@ def test_upgrade_node_by_node_and_back():
             change(c, n3, None)
             all_go_on(c)
             same(levels(c)["level"], 1, "before it is finalized")
-            c.run("upgrade", "finalize")
-            until("both shards stand at level 2",
-                  lambda: all(c.ask("shards", "show", aba).get("level") == 2 for aba in (A, B)))
+            finalize_between_seal_and_upload(c, banks[A])
             for aba, leader in ((A, n3), (B, n1)):
                 send_a_file(c, aba, leader)
             c.leader(A).kill()

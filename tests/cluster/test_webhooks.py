@@ -13,6 +13,7 @@ import time
 
 from bank import Bank
 from harness import A, Cluster, check, main, program, same, settings, transfer, until
+from returned import returned
 from test_http import ask, get
 
 SECRET = b"what nobody else knows"
@@ -31,6 +32,7 @@ class Program(http.server.ThreadingHTTPServer):
         self.hangs = False  # Traces are taken, and no answer comes before the end.
         self.is_over = threading.Event()
         self.receipts = set()  # In the words of achgateway: (type, file).
+        self.back = {}  # The same of the bank's files: {type: event}.
         self.faults = []
         self.lock = threading.Lock()
         os.mkdir(os.path.join(cluster.dir, "secrets"))
@@ -85,6 +87,8 @@ class Answering(http.server.BaseHTTPRequestHandler):
                 erp.faults.append(f"payments without their numbers: {asked}")
             answer = {"results": [{"id": t["id"], "decision": DECISIONS[t["name"].upper()], "reason": "a list"}
                                   for t in asked["transfers"]]}
+        elif self.path == "/gateway" and "file" in asked["event"] and asked["type"] != "InvalidQueueFile":
+            erp.back[asked["type"]] = asked["event"]
         elif self.path == "/gateway":
             event = asked["event"]
             erp.receipts.add((asked["type"], event.get("fileID") or event["id"], event["shardKey"]))
@@ -148,6 +152,29 @@ def check_gateway(c, node, erp):
     until("it hears of both", lambda: erp.receipts == {("FileUploaded", "f1", A), ("FileCancellationResponse", "f2", A)})
 
 
+def check_back(c, node, erp, bank):
+    """Each kind of a bank's files is told in achgateway's words; what came back is decided over HTTP."""
+    sent = bank.files()[0].data
+    others = sent.replace(f"0{A[:8]}000".encode(), b"099999999000")
+    files = {"ReturnFile": returned(sent, [(0, "R03", "", 1)]), "CorrectionFile": returned(sent, [(0, "C01", "77", None)]),
+             "ReconciliationFile": sent, "IncomingFile": others, "PrenoteFile": others.replace(b"\n622", b"\n623")}
+    for kind, data in files.items():
+        with open(os.path.join(c.dir, f"{kind}.ach"), "wb") as f:
+            f.write(data)
+        c.run("inbound", "put", A, f.name)
+        event = until(f"it hears {kind}", lambda k=kind: erp.back.get(k))
+        same((event["filename"], len(event["file"]["batches"] + (event["file"].get("ReturnEntries") or [])) > 0),
+             (f"{kind}.ach", True), kind)
+    for kind, key in (("ReturnFile", "returns"), ("CorrectionFile", "corrections"), ("ReconciliationFile", "returns")):
+        same(len(erp.back[kind][key]), 1, f"batches in {key}")
+    same(get(node, f"/v1/returns/{A}/1").json()["fault"], "other_amount", "an item")
+    for path, body in ((f"returns/{A}/1/dishonor", {"as": "R69", "reason": "03"}), (f"exceptions/{A}/1/resolve", {"reason": "sent back"})):
+        answer = ask(node, "POST", f"/v1/{path}", body)
+        same(answer.status, 200, f"{path}: {answer.text}")
+    shown = get(node, f"/v1/returns/{A}/1").json()
+    same((shown["state"], "dishonored_by" in shown), ("resolved", True), "what became of it")
+
+
 def check_trace(c, node, erp):
     """A payment whose request belongs to a trace: each step of its way does, too, whichever node did it."""
     trace, caller = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
@@ -190,7 +217,7 @@ def check_follow(c):
 
 def test_programs_hear_and_decide():
     with Cluster(http=True, settings={"secrets_dir": "secrets", "compat": "achgateway"}) as c:
-        Bank(c, A)
+        bank = Bank(c, A)
         erp = Program(c)
         c.settings["traces"] = f'{{url: "http://127.0.0.1:{erp.server_port}/traces"}}'
         for node in c.nodes:
@@ -215,6 +242,7 @@ def test_programs_hear_and_decide():
         check_file_over_http(c, node)
         check_gateway(c, node, erp)
         check_trace(c, node, erp)
+        check_back(c, node, erp, bank)
 
         def heard_all():
             last = c.ask("events", A)["last"]

@@ -37,6 +37,7 @@ struct paper {
     size_t count;
     bool is_cancelled; /* Somebody has asked for that. */
     bool is_void;      /* Who handed it in heard that its first payment is not paid: nobody sends the rest. */
+    bool keeps_traces; /* By the settings that it was first read with. */
     struct paper *next;
 };
 
@@ -67,7 +68,7 @@ static void paper_write(struct paper *p, const struct settings *settings)
     const struct ach_file_header header = {.modifier = (char)('A' + p->number % FILES_A_MINUTE),
                                            .creation_day = today,
                                            .creation_minute = (int)(p->number / FILES_A_MINUTE),
-                                           .trace_start = 1};
+                                           .trace_start = 1 + (uint32_t)(p->number % 5)};
     size_t wanted = 1 + sim_below(s, PAYMENTS_MAX);
     plain.shard.balanced = false;
     plain.shard.base64 = false;
@@ -139,8 +140,12 @@ static void copy_read(struct copy *c, const struct settings *settings, struct ar
         }
         bytes_append(text, &p->text.p[i], 1);
     }
+    /* The level is raised while files are handed in, and only then the setting comes. */
+    struct settings first = *settings;
+    p->keeps_traces = p->id[0] == '\0' ? settings->shard.keep_traces : p->keeps_traces;
+    first.shard.keep_traces = p->keeps_traces;
     if (ach_intake_open(&in, text, 0, found, p->sim) != SG_OK ||
-        ach_intake_payments(&in, settings, a) != SG_OK || in.count != p->count) {
+        ach_intake_payments(&in, &first, a) != SG_OK || in.count != p->count) {
         sim_fail(p->sim, "I-13", "a good file of %zu payments is read as %zu", p->count, in.count);
     }
     for (size_t i = 0; i < in.count; i++) {

@@ -79,6 +79,9 @@ static void shard_text(struct sim *s, unsigned shard, unsigned generation, struc
     if (levels_are_raised(s) && s->plan.balanced && shard % 2 == 0) {
         bytes_printf(out, "    balanced: true\n");
     }
+    if (levels_are_raised(s) && s->plan.seed % 3 == 0 && shard % 2 == 1) {
+        bytes_printf(out, "    trace_numbers: keep\n");
+    }
     if (levels_are_raised(s) && s->plan.prenote > 0) {
         bytes_printf(out, "    prenote_wait: %d\n", SIM_PRENOTE_DAYS);
     }

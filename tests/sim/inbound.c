@@ -82,19 +82,19 @@ static void write_content(struct sim *s, struct laid *l)
     } while (l->data.n < size);
 }
 
-static void lay(void *arg)
+static struct laid *laid_new(struct sim *s, unsigned shard, const char *ending)
 {
-    struct sim *s = arg;
     char aba[ABA_TEXT_SIZE];
-    if (s->people.resting) {
-        return;
-    }
     struct laid *l = mem_zalloc(1, sizeof *l);
-    *l = (struct laid){.sim = s, .next = s->laid, .shard = (unsigned)sim_below(s, s->plan.shards)};
-    l->bank = bank_of_stream(s, l->shard, SPAN_NONE);
-    (void)snprintf(l->name, sizeof l->name, "%s-%" PRIu64 ".txt", aba_text(sim_shard_aba(l->shard), aba),
-                   s->now_us);
-    write_content(s, l);
+    *l =
+        (struct laid){.sim = s, .next = s->laid, .shard = shard, .bank = bank_of_stream(s, shard, SPAN_NONE)};
+    (void)snprintf(l->name, sizeof l->name, "%s-%" PRIu64 ".%s", aba_text(sim_shard_aba(shard), aba),
+                   s->now_us, ending);
+    return l;
+}
+
+static void lay_down(struct sim *s, struct laid *l)
+{
     l->sha256 = sha256_of(span_bytes(&l->data));
     bool is_packed = l->data.n > PACKED_SIZE && memcmp(l->data.p, packed, PACKED_SIZE) == 0;
     l->inside = is_packed ? sha256_of(span_of(l->data.p + PACKED_SIZE, l->data.n - PACKED_SIZE)) : l->sha256;
@@ -105,6 +105,24 @@ static void lay(void *arg)
     if (!l->is_whole) {
         (void)sim_at(s, NULL, GROW_US, grow, l);
     }
+}
+
+void inbound_lay(struct sim *s, unsigned shard, struct span file)
+{
+    struct laid *l = laid_new(s, shard, "ach");
+    bytes_set(&l->data, file);
+    lay_down(s, l);
+}
+
+static void lay(void *arg)
+{
+    struct sim *s = arg;
+    if (s->people.resting) {
+        return;
+    }
+    struct laid *l = laid_new(s, (unsigned)sim_below(s, s->plan.shards), "txt");
+    write_content(s, l);
+    lay_down(s, l);
     (void)sim_at(s, NULL, sim_gap_us(s, s->plan.inbound_every_ms), lay, s);
 }
 

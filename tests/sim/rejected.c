@@ -227,12 +227,9 @@ static size_t first_left(struct rows_read *r, const struct decision *d, const st
     size_t count = d->traces.n / sizeof *traces;
     for (size_t i = 0; i < count; i++) {
         struct transfer_row row;
-        uint64_t *seqs = NULL;
-        size_t seqs_count = 0;
-        enum sg_err err = state_file_members_from(&r->rows, f->seal.file, traces[i] - f->seal.trace_start,
-                                                  &r->arena, &seqs, &seqs_count);
-        err = err == SG_OK && seqs_count > 0 ? state_transfer_by_seq(&r->rows, seqs[0], &r->arena, &row)
-                                             : SG_NOTFOUND;
+        uint64_t seq = 0;
+        enum sg_err err = state_member_of_trace(&r->rows, &f->seal, traces[i], &seq);
+        err = err == SG_OK && seq != 0 ? state_transfer_by_seq(&r->rows, seq, &r->arena, &row) : SG_NOTFOUND;
         if (err == SG_OK && row.file == f->seal.file) {
             return i;
         }

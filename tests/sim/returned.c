@@ -1,5 +1,5 @@
 /* Banks send payments back, some of them twice, and some with another amount. Somebody brings each file to a shard,
- * in two requests; leaders come and go meanwhile. What came back did so once, with its own cents (I-37). Other texts say
+ * in two requests, or its bank lays it down where the shard has `inbound`; leaders come and go meanwhile. What came back did so once, with its own cents (I-37). Other texts say
  * what became of our files, now this and now that: what counts more stands (I-21). */
 #include "tests/sim/returned.h"
 
@@ -12,6 +12,7 @@
 #include "shard/ach/verify_part.h"
 #include "shard/state/inbound.h"
 #include "tests/sim/bank.h"
+#include "tests/sim/inbound.h"
 #include "tests/support/ach_returned.h"
 
 #define TRIES 8u
@@ -122,7 +123,7 @@ static void write_answers(struct envelope *e, struct span file)
             bytes_append(&s->returned->told, &told, sizeof told);
         }
     }
-    ach_send_back(file, answers, count, day, BANK_SLIP_NONE, &e->data);
+    ach_send_back(file, answers, count, day, (unsigned)(s->now_us % BANK_SLIP_ENDS), &e->data);
     e->sha256 = sha256_of(span_bytes(&e->data));
 }
 
@@ -285,7 +286,12 @@ static void answer_one(void *arg)
         } else {
             write_answers(e, span_bytes(&c.file));
         }
-        bring(e);
+        if (s->plan.inbound_every_ms > 0 && e->data.p[0] == '1') {
+            inbound_lay(s, e->shard, span_bytes(&e->data));
+            envelope_free(e);
+        } else {
+            bring(e);
+        }
     }
     bytes_release(&c.file);
 }

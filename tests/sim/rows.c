@@ -243,7 +243,8 @@ static const struct decoded *decoded_of(struct rows_read *r, const struct transf
         if (transfer_decode(row->encoded, a, &t) != SG_OK) {
             sim_fail(r->host->sim, "I-9", "%s: transfer %" PRIu64 " cannot be read", r->host->name, row->seq);
         }
-        *d = (struct decoded){checksum, t.amount.n, t.side, t.sec, span_is(t.originator, "globex")};
+        *d = (struct decoded){checksum,        t.amount.n, t.side, t.sec, span_is(t.originator, "globex"),
+                              t.trace_sequence};
     }
     return d;
 }
@@ -288,6 +289,11 @@ static void sums_check(struct rows_read *r, const struct counters_row *c, struct
         for (size_t i = 0; err == SG_OK && i < count; i++) {
             const struct decoded *t = decoded_of(r, &rows[i], &a);
             sum_add(&sums[rows[i].state], t);
+            if (t->kept_trace != 0 && rows[i].trace != 0 && rows[i].trace != t->kept_trace) {
+                sim_fail(r->host->sim, "I-6",
+                         "%s: transfer %" PRIu64 " has lost the trace number that it keeps", r->host->name,
+                         rows[i].seq);
+            }
             holds_check(r, &rows[i], &a);
             traces_check(r, &rows[i], &a);
             streams_check_row(r, &rows[i], t);

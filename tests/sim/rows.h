@@ -28,7 +28,8 @@ struct decoded {
     int64_t cents;
     enum side side;
     enum sec sec;
-    bool is_globex; /* Its originator. */
+    bool is_globex;      /* Its originator. */
+    uint32_t kept_trace; /* Of its NACHA file; 0: it gets one. */
 };
 
 /* What the rows of the transfers say, by seq. */

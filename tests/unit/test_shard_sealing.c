@@ -542,6 +542,7 @@ static void test_long_payments_are_sealed_one_by_one(void **state)
     arena_release(&a);
     bytes_release(&j.command);
     bytes_release(&j.further);
+    bytes_release(&j.built);
 
     (void)world_elect(w);
     w->current->duties.env.seal_step_members = SEAL_STEP_USUAL;
