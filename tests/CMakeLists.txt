@@ -50,14 +50,22 @@ endforeach()
 add_executable(embedded ${CMAKE_SOURCE_DIR}/docs/examples/embedded.c)
 target_link_libraries(embedded PRIVATE shardgate_flags supervisor)
 
+# What cluster tests, the simulator's tests and benchmarks start: all that scripts/test builds a second time.
+add_custom_target(programs DEPENDS shardgated shardgate embedded)
+
 foreach(source IN LISTS bench_sources)
     get_filename_component(name ${source} NAME_WE)
+    add_dependencies(programs ${name})
     add_executable(${name} ${source})
     target_link_libraries(${name} PRIVATE shardgate_flags supervisor PkgConfig::GNUTLS m)
 endforeach()
 
 if(SHARDGATE_FAULTS)
     add_subdirectory(sim)
+    add_dependencies(programs sim sim_anomaly)
+    if(SHARDGATE_CLUSTER_BIN_DIR) # The tests run that directory's.
+        set_target_properties(sim sim_anomaly sim_world PROPERTIES EXCLUDE_FROM_ALL TRUE)
+    endif()
 endif()
 add_subdirectory(fuzz)
 
@@ -83,8 +91,11 @@ foreach(script IN LISTS cluster_scripts)
         LABELS ${kind} TIMEOUT 300 RESOURCE_LOCK cluster SKIP_RETURN_CODE 77 COST 960
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir}")
 endforeach()
-# These judge no times and flush little, so they may run beside another one.
-set_tests_properties(cluster_verbs cluster_documents cluster_build PROPERTIES RESOURCE_LOCK "" COST 100)
+# These judge no times and flush little: they run one after the other beside the others, on ports of their own.
+foreach(name verbs documents build inbound inbound_once bank_answers holds apply keys access gpg)
+    set_tests_properties(cluster_${name} PROPERTIES RESOURCE_LOCK cluster_beside COST 100
+        ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir};SHARDGATE_FIRST_PORT=10000")
+endforeach()
 set_tests_properties(cluster_kills PROPERTIES TIMEOUT 900 COST 1000)
 
 # ThreadSanitizer, over what uses threads: those unit tests and one cluster. Its

@@ -12,6 +12,7 @@ usage: layers.py [ROOT]
 """
 
 import fnmatch
+import functools
 import os
 import re
 
@@ -266,23 +267,27 @@ def check_includes(name, text, known, users):
             yield name, line, problem
 
 
+@functools.cache
+def rules_of(word):
+    """What is to be used instead of this function, and the seams that it goes past. Most words come thousands of times."""
+    return ([instead for pattern, instead in BANNED.items() if re.fullmatch(pattern, word)],
+            [(what, seam) for what, (seam, words) in SEAM.items() if any(re.fullmatch(w, word) for w in words.split())])
+
+
 def check_calls(name, text):
     lane = on_lane(name)
     own = set(DEFINITION.findall(text))
+    excused = {word for pattern, words in BANNED_BUT if matches(name, [pattern]) for word in words.split()}
     for match in CALL.finditer(text):
         word = match.group(1)
-        if word in own:  # A function of this file that happens to be called so.
+        banned, seams = rules_of(word)
+        if word in own or not (banned or seams):  # own: a function of this file that happens to be called so.
             continue
         line = text.count("\n", 0, match.start()) + 1
-        for pattern, instead in BANNED.items():
-            excused = any(matches(name, [p]) and word in w.split() for p, w in BANNED_BUT)
-            if re.fullmatch(pattern, word) and not excused:
-                yield name, line, f"{word}(): use {instead}"
-        if not lane:
-            continue
-        for what, (seam, words) in SEAM.items():
-            if any(re.fullmatch(w, word) for w in words.split()):
-                yield name, line, f"{word}(): runs on a lane; reach {what} through {seam}"
+        for instead in banned if word not in excused else []:
+            yield name, line, f"{word}(): use {instead}"
+        for what, seam in seams if lane else []:
+            yield name, line, f"{word}(): runs on a lane; reach {what} through {seam}"
 
 
 def check_order(directory, order, texts):

@@ -223,22 +223,11 @@ static struct span without_directory(struct span name)
     return name;
 }
 
-static struct span without_dashes(struct span s, struct arena *a)
-{
-    uint8_t *text = arena_room(a, s.n + 1);
-    size_t n = 0;
-    for (size_t i = 0; i < s.n; i++) {
-        text[n] = s.p[i];
-        n += s.p[i] != '-';
-    }
-    return span_of(text, n);
-}
-
 static void judge(const struct ack_form *form, const struct span all[FIELDS], struct arena *a,
                   struct ack_said *out)
 {
     out->name = without_directory(all[NAME]);
-    out->origin = without_dashes(all[ORIGIN], a);
+    out->origin = all[ORIGIN];
     out->date = date_of(all[DATE]);
     out->modifier = all[MODIFIER].n == 1 ? (char)all[MODIFIER].p[0] : '\0';
     out->answer = all[ANSWER].n > 0 ? answer_of(form, all[ANSWER]) : FILE_ANSWER_NONE;

@@ -10,6 +10,7 @@
 #include "shard/ach/passed.h"
 #include "shard/ach/text.h"
 #include "shard/ach/admit.h"
+#include "shard/ach/refusal.h"
 #include "shard/ach/validate.h"
 
 #define WHY_SIZE 320
@@ -396,39 +397,6 @@ static struct span metadata_of(const struct ach_intake *in, const struct company
     return text;
 }
 
-/* Where the key stands that a reason begins with. */
-static const struct ach_field *field_of(const char *why)
-{
-    static const struct {
-        const char *key;
-        enum ach_field_id field;
-    } keys[] = {
-        {"account_type", ACH_ED_CODE},
-        {"side", ACH_ED_CODE},
-        {"rdfi", ACH_ED_RDFI},
-        {"account", ACH_ED_ACCOUNT},
-        {"amount", ACH_ED_AMOUNT},
-        {"individual_id", ACH_ED_INDIVIDUAL_ID},
-        {"check_serial", ACH_ED_INDIVIDUAL_ID},
-        {"terminal_city", ACH_PO_CITY},
-        {"name", ACH_ED_NAME},
-        {"discretionary", ACH_ED_DISCRETIONARY},
-        {"payment_type", ACH_ED_DISCRETIONARY},
-        {"addenda", ACH_ED_ADDENDA},
-        {"entry_description", ACH_BH_DESCRIPTION},
-        {"effective_date", ACH_BH_EFFECTIVE},
-        {"sec", ACH_BH_SEC},
-        {"originator", ACH_BH_COMPANY_ID},
-    };
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
-        size_t n = strlen(keys[i].key);
-        if (strncmp(why, keys[i].key, n) == 0 && (why[n] == ' ' || why[n] == ':' || why[n] == ',')) {
-            return &ach_fields[keys[i].field];
-        }
-    }
-    return NULL;
-}
-
 /* By the leader's own rules, and as if it were the day on which the file was made: whoever leads when its payments
  * come takes no fewer of them. */
 static void judge(struct ach_intake *in, const struct settings *s, struct company *c,
@@ -441,7 +409,7 @@ static void judge(struct ach_intake *in, const struct settings *s, struct compan
     if (err == SG_OK) {
         return;
     }
-    const struct ach_field *field = field_of(why);
+    const struct ach_field *field = ach_refusal_of(span_str(why)).place;
     bool is_of_batch = field != NULL && field->record == ACH_BATCH_HEADER;
     if (!is_of_batch || !c->is_told) {
         check_tell(at(in, is_of_batch ? c->batch->line : line), ACH_RULE_PAYMENT,
@@ -474,23 +442,34 @@ static void take_identification(struct transfer *t, struct span text)
     }
 }
 
-/* They go to the bank in the file's order, so they must ascend through all of its batches. A file that is forgiven its trace
- * numbers gets new ones. */
-static void keep_trace(struct ach_intake *in, const struct settings *s, const struct ach_parsed_entry *e,
-                       struct transfer *t)
+/* They go to the bank in the file's order, so they must ascend through all of its batches. A file whose numbers don't is
+ * refused, or gets new ones for all of its payments. */
+static void keep_traces(struct ach_intake *in, const struct settings *s, const struct ach_parsed *file)
 {
     char odfi[BH_ODFI_SIZE + 1];
-    if (!s->shard.keep_traces || is_forgiven(in, ACH_RULE_TRACE)) {
-        return;
-    }
     ach_odfi(&s->shard, odfi);
-    t->trace_sequence = (uint32_t)(e->trace % (TRACE_SEQUENCE_MAX + 1));
-    if (t->trace_sequence <= (t > in->transfers ? t[-1].trace_sequence : 0) ||
-        e->trace / (TRACE_SEQUENCE_MAX + 1) != strtoull(odfi, NULL, 10)) {
-        check_tell(at(in, e->line), ACH_RULE_TRACE, COLUMN(ED_TRACE),
-                   "trace numbers that are kept begin with %s and ascend through the whole file: forgive "
-                   "trace-number, and new ones are written",
-                   odfi);
+    const uint64_t prefix = strtoull(odfi, NULL, 10) * (TRACE_SEQUENCE_MAX + 1);
+    uint64_t last = prefix;
+    size_t count = 0;
+    for (size_t i = 0; i < file->batches_count; i++) {
+        const struct ach_parsed_entry *e = file->batches[i].entries;
+        for (size_t left = file->batches[i].entries_count; left > 0; left--, last = e++->trace) {
+            if (e->trace > last && e->trace <= prefix + TRACE_SEQUENCE_MAX) {
+                in->transfers[count++].trace_sequence = (uint32_t)(e->trace - prefix);
+                continue;
+            }
+            if (!is_forgiven(in, ACH_RULE_TRACE)) {
+                check_tell(
+                    at(in, e->line), ACH_RULE_TRACE, COLUMN(ED_TRACE),
+                    "trace numbers that are kept begin with %s and ascend through the whole file: forgive "
+                    "trace-number, and new ones are written",
+                    odfi);
+            }
+            while (count > 0) {
+                in->transfers[--count].trace_sequence = 0;
+            }
+            return;
+        }
     }
 }
 
@@ -519,7 +498,6 @@ static void take_entry(struct ach_intake *in, const struct settings *s, struct c
         t->discretionary = kind;
     }
     take_identification(t, e->individual_id);
-    keep_trace(in, s, e, t);
     t->addenda = arena_array(a, e->addenda_count, sizeof *t->addenda);
     for (size_t i = 0; i < e->addenda_count; i++) {
         t->addenda[i] = e->addenda[i].text;
@@ -583,6 +561,9 @@ enum sg_err ach_intake_payments(struct ach_intake *in, const struct settings *s,
         for (size_t k = 0; k < c.batch->entries_count; k++) {
             take_entry(in, s, &c, &c.batch->entries[k], a);
         }
+    }
+    if (s->shard.keep_traces && in->findings_count == 0) {
+        keep_traces(in, s, &file);
     }
     return in->findings_count == 0 ? SG_OK : SG_INVALID;
 }

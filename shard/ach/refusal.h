@@ -8,6 +8,8 @@
 struct ach_refusal {
     const char *field;  /* A key of a transfer; NULL: the reason is about no single one. */
     enum ach_rule rule; /* ACH_RULE_PAYMENT: no rule of files, but one of this cluster. */
+    const struct ach_field
+        *place; /* Where the key stands in a file; NULL: nowhere, or not always at one place. */
 };
 struct ach_refusal ach_refusal_of(struct span reason);
 

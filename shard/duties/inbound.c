@@ -107,6 +107,11 @@ static void errand_end(struct inbound_errand *x, const char *why, uint64_t next_
         next_ms = duty_backoff_ms(k->env, *failures);
         logger_line(LOG_WARN, &scope, "inbound.retry", "why=%s tries=%u", LOG_TEXT(why), *failures);
     }
+    if (why != NULL && *failures % UPLOAD_ALERT_TRIES == 0 && k->passes != NULL &&
+        x->dir != INBOUND_BY_HAND) {
+        k->passes[x->dir] =
+            (struct inbound_pass){.is_soon = false}; /* A page that always fails hides none before it. */
+    }
     if (*failures == UPLOAD_ALERT_TRIES) { /* What nobody can read may be returns. */
         char text[BANK_TEXT_SIZE + 96];
         (void)snprintf(text, sizeof text,

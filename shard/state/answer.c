@@ -42,6 +42,9 @@ static enum sg_err alert(struct apply *a, const struct file_row *f, const char *
 /* Why a person must look at this answer, or NULL. */
 static const char *needs_person(const struct file_row *f, enum file_answer before)
 {
+    if (before == FILE_ANSWER_PARTLY) {
+        return "the bank has not accepted further payments of this file";
+    }
     if (f->requeued.count > 0 && file_is_acknowledged(f)) {
         return "the bank has this file, and payments of it are in another one: stop that "
                "('shardgate files show' names it), or they are paid twice";
@@ -137,7 +140,9 @@ static enum sg_err answered(struct apply *a, struct file_row *f, const struct co
     enum file_answer before = f->answer;
     f->answer = x->answer;
     f->answered_ms = a->command->time_ms > 0 ? a->command->time_ms : 1;
-    f->answer_why = apply_text(a, x->why, REASON_SIZE_MAX);
+    const char *both =
+        arena_printf(a->arena, SPAN_FMT "; " SPAN_FMT, SPAN_ARG(x->why), SPAN_ARG(f->answer_why));
+    f->answer_why = apply_text(a, before == FILE_ANSWER_PARTLY ? span_str(both) : x->why, REASON_SIZE_MAX);
     f->answer_inbound = inbound;
     const struct event_field fields[] = {event_text("answer", file_answer_name(f->answer)),
                                          event_span("reason", f->answer_why),
@@ -154,6 +159,15 @@ static enum sg_err answered(struct apply *a, struct file_row *f, const struct co
     return err == SG_OK && f->answer >= FILE_ANSWER_ACKNOWLEDGED && file_is_unconfirmed(f)
                ? file_confirm(a, f, span_str("the bank's answer"))
                : err;
+}
+
+static bool is_within(struct span part, struct span text)
+{
+    bool is_found = part.n == 0;
+    for (size_t at = 0; !is_found && at + part.n <= text.n; at++) {
+        is_found = span_eq(span_of(text.p + at, part.n), part);
+    }
+    return is_found;
 }
 
 /* What was said before, or counts less, changes nothing: a list that banks send each day tells old things, too. why: this is
@@ -177,7 +191,7 @@ static enum sg_err take(struct apply *a, const struct command_answer *x, uint64_
     }
     *why = SPAN_NONE;
     bool is_further = x->answer == FILE_ANSWER_PARTLY && f.answer == FILE_ANSWER_PARTLY &&
-                      !span_eq(apply_text(a, x->why, REASON_SIZE_MAX), f.answer_why); /* Another batch. */
+                      !is_within(apply_text(a, x->why, REASON_SIZE_MAX), f.answer_why); /* Another batch. */
     return x->answer > f.answer || is_contrary || is_further ? answered(a, &f, x, inbound) : SG_OK;
 }
 

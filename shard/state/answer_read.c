@@ -7,6 +7,22 @@
 
 /* --- Which file is meant ----------------------------------------------------------------------------- */
 
+/* Banks print it with dashes, or without. */
+static bool is_same_origin(struct span ours, struct span theirs)
+{
+    for (size_t i = 0, k = 0;; i++, k++) {
+        while (i < ours.n && ours.p[i] == '-') {
+            i++;
+        }
+        while (k < theirs.n && theirs.p[k] == '-') {
+            k++;
+        }
+        if (i == ours.n || k == theirs.n || ours.p[i] != theirs.p[k]) {
+            return i == ours.n && k == theirs.n;
+        }
+    }
+}
+
 /* Files of a routing number are made in the order of their days. SG_NOTFOUND: none has this header. */
 static enum sg_err find_by_header(struct rows *r, const struct ack_said *said, uint64_t *file)
 {
@@ -26,7 +42,7 @@ static enum sg_err find_by_header(struct rows *r, const struct ack_said *said, u
         if (err == SG_OK && f.totals_of == 0 && f.seal.creation_day.n == said->date.n &&
             f.seal.modifier == said->modifier) {
             err = state_settings_of_file(r, &f.seal, 0, &arena, &then);
-            *file = err == SG_OK && span_eq(then.shard.origin, said->origin) ? number : 0;
+            *file = err == SG_OK && is_same_origin(then.shard.origin, said->origin) ? number : 0;
         }
     }
     store_walk_release(&walk);

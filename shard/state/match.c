@@ -229,6 +229,17 @@ static enum sg_err act(struct matching *m, const struct command_item *i, uint64_
     check_failed(__FILE__, __LINE__, "an item about a payment has a kind");
 }
 
+/* A payment that keeps its trace number had the same one in a file that was rejected. Which of the two comes back only a
+ * person can tell: a retry of one that was paid would take the money twice. */
+static enum sg_err judge_twin(const struct matching *m, const struct command_item *i, struct transfer_row row,
+                              enum item_fault *fault)
+{
+    bool is_doubtful = i->kind == ITEM_RETURN || (i->kind == ITEM_ENTRY && i->day.n < row.effective.n);
+    enum sg_err err = is_doubtful ? requeue_row_of_trace(m->a->rows, row.trace, &row) : SG_NOTFOUND;
+    *fault = err == SG_OK ? ITEM_FAULT_REQUEUED : *fault;
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
 enum sg_err match_item(struct matching *m, const struct command_item *i, uint64_t number,
                        enum match_forgiven forgiven, enum item_fault *fault)
 {
@@ -258,11 +269,14 @@ enum sg_err match_item(struct matching *m, const struct command_item *i, uint64_
         !FAULT_BUG("returned-after-requeue")) {
         *fault = ITEM_FAULT_REQUEUED; /* Whatever became of the old one, the new one goes its own way. */
     }
+    if (*fault == ITEM_FAULT_NONE && !is_former && forgiven == MATCH_STRICT) {
+        err = judge_twin(m, i, row, fault);
+    }
     if (*fault != ITEM_FAULT_UNKNOWN && forgiven == MATCH_STRICT && !m->file.is_told) {
         m->file.is_told = true; /* Whatever else is wrong: who knows its trace number has the file. */
         m->has_changed = true;
     }
-    if (*fault == ITEM_FAULT_NONE && i->kind == ITEM_RETURN && forgiven == MATCH_STRICT) {
+    if (err == SG_OK && *fault == ITEM_FAULT_NONE && i->kind == ITEM_RETURN && forgiven == MATCH_STRICT) {
         err = is_reversed(m, &row, &is_back);
         *fault = is_back ? ITEM_FAULT_REVERSED : ITEM_FAULT_NONE;
     }

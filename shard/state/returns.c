@@ -39,7 +39,8 @@ const char *item_advice(const struct item_row *item)
     case ITEM_FAULT_REQUEUED:
         return "the bank had it after all: if the new one must not go, stop it ('transfers cancel', 'files "
                "cancel'); "
-               "what came back is the old one";
+               "what came back is the old one. If both have this trace number, ask the bank: --as accepted "
+               "means the new one";
     case ITEM_FAULT_NONE:
     case ITEM_FAULTS:
         break;

@@ -145,7 +145,8 @@ static enum sg_err compare(struct rows *r, const struct ach_item *item, struct c
     enum sg_err err = out->seq == 0 ? SG_NOTFOUND : store_get_transfer(r, out->seq, &arena, &row);
     err = err == SG_OK ? store_content(r, &row, &arena, &t) : err;
     out->is_other_account = err == SG_OK && item->account.n > 0 && !is_same_account(t.account, item->account);
-    *fits = err == SG_OK && !out->is_other_account && (out->rdfi == 0 || out->rdfi == t.rdfi.n / 10) &&
+    *fits = err == SG_OK && row.state != TRANSFER_CANCELLED && !out->is_other_account &&
+            (out->rdfi == 0 || out->rdfi == t.rdfi.n / 10) &&
             (!is_about_money || (item->amount.n == t.amount.n && item->side == t.side)) &&
             (day_is_none(out->day) || out->day.n >= row.effective.n);
     arena_release(&arena);

@@ -403,15 +403,53 @@ static bool reads_returns(const struct shard_settings *s)
     return reads;
 }
 
+/* May the debit that came back as this item be tried again? */
+static enum sg_err code_fault(struct apply *a, uint64_t returned, const char *subject, const char **why)
+{
+    struct item_row item;
+    enum sg_err err = state_item(a->rows, returned, a->arena, &item);
+    const struct ach_reason *reason = err == SG_OK ? ach_reason_of(item.item.reason) : NULL;
+    if (reason != NULL && !reason->may_retry) {
+        *why = arena_printf(a->arena,
+                            "%s came back with %s (%s): only what came back with R01 or R09 is tried again",
+                            subject, reason->code, reason->text);
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+/* Each try before this one must have come back for lack of money. Where no returns are read, the submitter answers for that. */
+static enum sg_err retry_fault(struct apply *a, const struct settings *s, const struct transfer_row *row,
+                               const char **why)
+{
+    enum sg_err err = SG_OK;
+    for (size_t i = 0; err == SG_OK && *why == NULL && i <= RETRIES_MAX; i++) {
+        const char *subject = i == 0 ? "this" : "its retry";
+        struct transfer_row before = *row;
+        if (i > 0) {
+            uint64_t seq = row->retried_by[i - 1];
+            err = seq == 0 ? SG_NOTFOUND : store_get_transfer(a->rows, seq, a->arena, &before);
+        }
+        if (err != SG_OK || before.state == TRANSFER_CANCELLED) {
+            err = err == SG_NOTFOUND ? SG_OK : err;
+        } else if (before.returned != 0) {
+            err = code_fault(a, before.returned, subject, why);
+        } else if (reads_returns(&s->shard)) {
+            *why = arena_printf(
+                a->arena,
+                "no return of %s has come, so the receiver would pay twice: bring the bank's return file "
+                "with 'shardgate inbound put'",
+                subject);
+        }
+    }
+    return err;
+}
+
 /* What came back has moved no money, and says whether the rules allow to try it again. */
 static enum sg_err returned_fault(struct apply *a, const struct settings *s, const struct transfer *t,
                                   const struct transfer_row *row, const char **why)
 {
-    struct item_row item;
-    if (row->returned == 0 && is_retry(t) && reads_returns(&s->shard)) {
-        *why =
-            "no return of this has come, so the receiver would pay twice: bring the bank's return file with "
-            "'shardgate inbound put'";
+    if (is_retry(t)) {
+        return retry_fault(a, s, row, why);
     }
     if (row->returned == 0 || t->after_prenote.n > 0) {
         return SG_OK;
@@ -419,18 +457,8 @@ static enum sg_err returned_fault(struct apply *a, const struct settings *s, con
     if (is_correction(t)) {
         return corrected_fault(a, row, why);
     }
-    if (!is_retry(t)) {
-        *why = "this came back from its bank: there is nothing to take back ('shardgate transfers show')";
-        return SG_OK;
-    }
-    enum sg_err err = state_item(a->rows, row->returned, a->arena, &item);
-    const struct ach_reason *reason = err == SG_OK ? ach_reason_of(item.item.reason) : NULL;
-    if (reason != NULL && !reason->may_retry) {
-        *why = arena_printf(a->arena,
-                            "this came back with %s (%s): only what came back with R01 or R09 is tried again",
-                            reason->code, reason->text);
-    }
-    return err == SG_NOTFOUND ? SG_OK : err;
+    *why = "this came back from its bank: there is nothing to take back ('shardgate transfers show')";
+    return SG_OK;
 }
 
 enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct reversal_past *past,

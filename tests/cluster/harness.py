@@ -35,7 +35,8 @@ import traceback
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BIN = os.environ.get("SHARDGATE_BIN_DIR", os.path.join(ROOT, "build", "test", "bin"))
 CARRIERS = os.environ.get("SHARDGATE_CARRIERS", "tcp,uv").split(",")  # Of the nodes in turn: NNG, libuv.
-PORTS = range(20000, 30000)  # A test that runs beside others sets a range of its own.
+FIRST_PORT = int(os.environ.get("SHARDGATE_FIRST_PORT", 20000))  # Tests that run beside others have another one.
+PORTS = range(FIRST_PORT, FIRST_PORT + 10000)
 LIMIT_S = 30
 LOG_LINES_SHOWN = 60
 

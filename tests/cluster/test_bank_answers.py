@@ -86,8 +86,11 @@ def test_rejected_files_and_batches():
         shown = c.ask("files", "show", 2, "--shard", A)
         same([shown["answer"], shown["answer_reason"]], ["partly", "batch 2 REJECTED; batch 3 REJECTED"], "by batch")
         c.run("files", "requeue", 2, "--shard", A, status=4)  # The bank pays the other batches.
-        d.put(f"{second.name};4;REJECTED\n".encode())
-        same(sum("batch" in text for text in d.alerts()), 2, "a batch that is rejected later is told, too")
+        c.run("files", "requeue", 2, "--shard", A, "--entries", second.entries[1].id)
+        for text in ("4;REJECTED\n", "2;REJECTED\n"):
+            d.put(f"{second.name};{text}".encode())
+        same([text.partition(":")[0] for text in d.alerts() if "batch" in text],
+             [f"the bank has not accepted {which} payments of this file" for which in ("all", "further")], "each batch once")
 
 
 def test_files_that_fail_or_change():
@@ -158,7 +161,7 @@ def test_trace_numbers_that_are_kept():
         return "\n".join(x[:53] + "Z" + x[54:] if x[:1] == "5" and x.endswith("0000001") else x for x in lines)  # Sorts last.
 
     now = datetime.datetime.now(datetime.timezone.utc)
-    now -= datetime.timedelta(minutes=2 * (now.minute > 50))  # Three minutes of one day.
+    now -= datetime.timedelta(minutes=3 * (now.minute > 50))  # Four minutes of one day.
     one, other = transfers(A, 4, entry_description="AAA") + transfers(A, 1200), transfers(A, 2)
     with Cluster() as c:
         d = Desk(c, trace_numbers="keep")
@@ -184,6 +187,15 @@ def test_trace_numbers_that_are_kept():
         same(sorted(r["transfer"] for r in c.ask("returns", "list", A)["returns"]),
              sorted([ids[0][i] for i in (0, 2, 699, 701, len(one) - 1)] + [ids[1][0]]), "each return finds its payment")
         same([t["id"] for t in c.ask("transfers", "find", A, "--trace", 503)["transfers"]], [ids[1][1], ids[0][2]], "by number")
+        c.run("files", "requeue", 2, "--shard", A, "--entries", ids[1][1], "--reason", "rejected, by mail")
+        c.run("transfers", "submit", "-", "--lenient", "trace-number", given=companys(now + datetime.timedelta(minutes=3), 9, other))
+        c.run("windows", "close", A)
+        c.wait_files(A, "uploaded", 5)
+        same([[e.trace[12:] for e in f.entries] for f in d.bank.files()[3:]], [["503"], ["009", "010"]], "good numbers stay")
+        d.put(returned(sent[1].data, [(1, "R03", "", None)], day))
+        found = c.ask("exceptions", "list", A)["exceptions"]
+        same([x["fault"] for x in found], ["requeued"], "it went twice under one number")
+        c.run("exceptions", "resolve", A, found[0]["item"], "--as", "accepted", "--reason", "the bank means the second")
 
 
 def test_prenotes_retries_and_a_dead_node():
@@ -195,6 +207,7 @@ def test_prenotes_retries_and_a_dead_node():
         check("would pay twice" in c.submit([retry])[0]["reason"], "a debit that did not come back is not tried again")
         d.put(returned(sent.data, [(0, "R03", "", None), (1, "C01", "4410024", None), (2, "R01", "", None)]))
         c.accept([retry])
+        check("no return of its retry" in c.submit([dict(retry, id="once more")])[0]["reason"], "while the first retry stands")
         live = transfer(A, account=shut["account"])
         refused = c.submit([live, transfer(A, account=changed["account"], after_prenote=changed["id"])])
         same([(r["outcome"], r.get("field"), r.get("rule")) for r in refused],

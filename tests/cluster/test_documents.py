@@ -11,12 +11,10 @@ import re
 import shutil
 import subprocess
 
-import harness
 from bank import Bank
 from harness import BIN, ROOT, Cluster, check, main, same, settings, transfers, until
 from test_keys import encrypted
 
-harness.PORTS = range(19000, 20000)
 A, TEST = "231380104", "091000019"
 
 

@@ -10,11 +10,9 @@ import re
 import shutil
 import subprocess
 
-import harness
 from bank import Bank, Ledger, Payments
 from harness import A, B, Cluster, check, main, program, routing_number, same, settings, transfers, until
 
-harness.PORTS = range(18000, 19000)
 TEST = routing_number(2)
 NEW = routing_number(3)
 FAKETIME = "/usr/lib/*/faketime/libfaketimeMT.so.1"
