@@ -125,6 +125,7 @@ static const struct wire_field answer_fields[] = {
     {3, WIRE_ENUM, ANSWER_AT(answer), FILE_ANSWER_NONE, FILE_ANSWERS - 1},
     {4, WIRE_SPAN, ANSWER_AT(subject), 0, REASON_SIZE_MAX},
     {5, WIRE_SPAN, ANSWER_AT(why), 0, REASON_SIZE_MAX},
+    {6, WIRE_BOOL, ANSWER_AT(is_of_batch), 0, 1},
 };
 static const struct wire_message answer_message = {
     &shardgate__v1__answer__descriptor,

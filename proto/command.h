@@ -188,6 +188,7 @@ struct command_answer {
     enum file_answer answer; /* NONE: it was not understood. */
     struct span subject;     /* The file, as the bank names it. */
     struct span why;         /* As the bank says it; or why it was not understood. */
+    bool is_of_batch;        /* It says nothing of the file's other batches. */
 };
 
 /* A transfer that no file can be made with, by the leader's trial. */

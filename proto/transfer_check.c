@@ -385,9 +385,10 @@ static bool check_original(const struct transfer *t, struct why *w)
 
 static bool check_trace_sequence(const struct transfer *t, struct why *w)
 {
-    return t->trace_sequence == 0 ||
-           (w->level >= LEVEL_KEPT_TRACES && t->trace_sequence <= TRACE_SEQUENCE_MAX) ||
-           refuse(w, "trace_sequence has more than seven digits, or is of a later level than the cluster's");
+    return t->trace_sequence == 0 || (w->level >= LEVEL_KEPT_TRACES && t->trace_sequence <= TRACE_KEPT_MAX) ||
+           refuse(
+               w,
+               "trace_sequence is above those that can be kept, or is of a later level than the cluster's");
 }
 
 static bool check_hold(const struct transfer *t, struct why *w)

@@ -348,6 +348,8 @@
 /* --- Files -------------------------------------------------------------- */
 #define ACH_RECORD_SIZE 94
 #define PASSED_RECORDS_SIZE (2ul * ACH_RECORD_SIZE) /* transfer.records */
+#define TRACE_KEPT_MAX \
+    9000000u /* Of a trace sequence that is kept. The shard's own lie above it, room for the largest file. */
 #define ACH_BLOCKING_FACTOR 10
 #define MICRO_ENTRY_MAX_CENTS 99 /* Of a credit with ACCTVERIFY. */
 #define FILE_LINES_DEFAULT 10000

@@ -232,7 +232,8 @@ static void judge(const struct ack_form *form, const struct span all[FIELDS], st
     out->modifier = all[MODIFIER].n == 1 ? (char)all[MODIFIER].p[0] : '\0';
     out->answer = all[ANSWER].n > 0 ? answer_of(form, all[ANSWER]) : FILE_ANSWER_NONE;
     out->reason = all[REASON];
-    if (all[BATCH].n > 0 && (out->answer == FILE_ANSWER_REJECTED || out->answer == FILE_ANSWER_PARTLY)) {
+    out->is_of_batch = find(form->lines[0], span_str(marks[BATCH])) < form->lines[0].n;
+    if (out->is_of_batch && (out->answer == FILE_ANSWER_REJECTED || out->answer == FILE_ANSWER_PARTLY)) {
         out->answer = FILE_ANSWER_PARTLY; /* The bank may pay the other batches. */
         out->reason = span_str(arena_printf(a, "batch " SPAN_FMT " " SPAN_FMT "%s" SPAN_FMT,
                                             SPAN_ARG(all[BATCH]), SPAN_ARG(all[ANSWER]),
@@ -241,6 +242,8 @@ static void judge(const struct ack_form *form, const struct span all[FIELDS], st
     bool has_header = out->origin.n > 0 && !day_is_none(out->date) && out->modifier != '\0';
     if (out->name.n == 0 && !has_header) {
         out->fault = "it does not say which file is meant";
+    } else if (out->is_of_batch && all[BATCH].n == 0) {
+        out->fault = "it does not say which batch is meant";
     } else if (all[ANSWER].n == 0) {
         out->fault = "it does not say what became of the file";
     } else if (out->answer == FILE_ANSWER_NONE) {

@@ -28,6 +28,7 @@ struct ack_said {
     struct day date;
     char modifier;
     enum file_answer answer;
+    bool is_of_batch;
     struct span reason;
     const char *fault; /* What is wrong, of which nothing may follow; NULL: all is there. */
 };

@@ -164,7 +164,7 @@ static bool file_header(struct ach_inbound *r, struct ach_item *out)
         r->creation = DAY_NONE;
     }
     if (is_due && r->has_no_ends && (r->strict & SLIP_LINE_END) != 0) {
-        return tell(r, out, ACH_RULE_LINE_END, 0, "the file has no line ends; it is read all the same");
+        return tell(r, out, ACH_RULE_LINE_END, 0, "the file has no line ends" ACH_INBOUND_HARMLESS);
     }
     return !is_due && tell(r, out, ACH_RULE_ORDER, 1,
                            "a file begins before the one before it has ended: that may be cut off");
@@ -270,7 +270,7 @@ static bool is_short(const struct ach_inbound *r, struct ach_item *out)
 {
     return r->size < ACH_RECORD_SIZE && (r->strict & SLIP_LENGTH) != 0 &&
            tell(r, out, ACH_RULE_LENGTH, (unsigned)r->size + 1,
-                "fewer than 94 characters; it is read all the same");
+                "fewer than 94 characters" ACH_INBOUND_HARMLESS);
 }
 
 /* The record that was taken. true: it is an item itself. */
@@ -373,7 +373,8 @@ bool ach_inbound_next(struct ach_inbound *r, struct span *data, bool is_last, st
         return false;
     }
     if (r->place == ACH_BEHIND) {
-        (void)tell(r, out, ACH_RULE_BLOCKING, 0, "the last block is not filled up to ten records");
+        (void)tell(r, out, ACH_RULE_BLOCKING, 0,
+                   "the last block is not filled up to ten records" ACH_INBOUND_HARMLESS);
     } else {
         (void)tell(r, out, ACH_RULE_ORDER, 0, "the file ends without its control record: it may be cut off");
     }

@@ -13,6 +13,9 @@
 #include "shard/ach/check.h"
 #include "shard/ach/records.h"
 
+/* The end of a why: no entry is lost by this. */
+#define ACH_INBOUND_HARMLESS "; it is read all the same"
+
 /* Texts are without the blanks at their ends, and good until the next call. */
 struct ach_item {
     enum item_kind kind;

@@ -454,16 +454,16 @@ static void keep_traces(struct ach_intake *in, const struct settings *s, const s
     for (size_t i = 0; i < file->batches_count; i++) {
         const struct ach_parsed_entry *e = file->batches[i].entries;
         for (size_t left = file->batches[i].entries_count; left > 0; left--, last = e++->trace) {
-            if (e->trace > last && e->trace <= prefix + TRACE_SEQUENCE_MAX) {
+            if (e->trace > last && e->trace <= prefix + TRACE_KEPT_MAX) {
                 in->transfers[count++].trace_sequence = (uint32_t)(e->trace - prefix);
                 continue;
             }
             if (!is_forgiven(in, ACH_RULE_TRACE)) {
-                check_tell(
-                    at(in, e->line), ACH_RULE_TRACE, COLUMN(ED_TRACE),
-                    "trace numbers that are kept begin with %s and ascend through the whole file: forgive "
-                    "trace-number, and new ones are written",
-                    odfi);
+                check_tell(at(in, e->line), ACH_RULE_TRACE, COLUMN(ED_TRACE),
+                           "trace numbers that are kept ascend through the whole file, from %s0000001 to "
+                           "%s%u: forgive "
+                           "trace-number, and new ones are written",
+                           odfi, odfi, TRACE_KEPT_MAX);
             }
             while (count > 0) {
                 in->transfers[--count].trace_sequence = 0;

@@ -104,7 +104,9 @@ static void errand_end(struct inbound_errand *x, const char *why, uint64_t next_
     uint32_t *failures = &k->failures[x->dir];
     *failures = why != NULL ? *failures + 1 : 0;
     if (why != NULL) {
-        next_ms = duty_backoff_ms(k->env, *failures);
+        uint64_t backoff_ms = duty_backoff_ms(k->env, *failures);
+        next_ms =
+            next_ms != 0 && next_ms < backoff_ms ? next_ms : backoff_ms; /* One bad file delays no other. */
         logger_line(LOG_WARN, &scope, "inbound.retry", "why=%s tries=%u", LOG_TEXT(why), *failures);
     }
     if (why != NULL && *failures % UPLOAD_ALERT_TRIES == 0 && k->passes != NULL &&
@@ -128,7 +130,7 @@ void errand_put_off(struct inbound_errand *x, const char *why)
 
 void errand_refused(struct inbound_errand *x, const struct bank_request *r)
 {
-    (void)snprintf(x->pass.why, sizeof x->pass.why, "%s",
+    (void)snprintf(x->pass.why, sizeof x->pass.why, "%.60s: %.190s", errand_name(x),
                    r->text[0] != '\0' ? r->text : bank_answer_name(r->answer));
     if (r->answer == BANK_FAILED || r->answer == BANK_EXISTS) {
         errand_next(x);

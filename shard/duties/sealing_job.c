@@ -11,6 +11,7 @@
 #include "shard/duties/misfits.h"
 #include "shard/duties/sealing.h"
 #include "shard/state/match.h"
+#include "shard/state/member.h"
 
 #define MINUTES_A_DAY 1440
 
@@ -271,12 +272,14 @@ static void seal(struct draft *d)
     if (!choose_modifier(d)) {
         return;
     }
-    d->file.header.trace_start = d->settings.traces == FILE_TRACES_KEPT ? 1 : d->counters.next_trace;
+    uint32_t floor = member_trace_floor(&d->settings.shard);
+    uint32_t next = d->counters.next_trace > floor ? d->counters.next_trace : floor;
+    d->file.header.trace_start = d->settings.traces == FILE_TRACES_KEPT ? 1 : next;
     size_t found = d->count;
     d->count = ach_fit(&d->settings, d->entries, found, d->file.header.trace_start);
     if (d->count == 0 &&
-        d->file.header.trace_start > 1) { /* Its last numbers are too few for one and its offset. */
-        d->file.header.trace_start = 1;
+        d->file.header.trace_start > floor) { /* Its last numbers are too few for one and its offset. */
+        d->file.header.trace_start = floor;
         d->count = ach_fit(&d->settings, d->entries, found, d->file.header.trace_start);
     }
     if (d->count == 0) {

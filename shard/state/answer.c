@@ -190,6 +190,9 @@ static enum sg_err take(struct apply *a, const struct command_answer *x, uint64_
         return SG_OK;
     }
     *why = SPAN_NONE;
+    if (x->is_of_batch && x->answer == FILE_ANSWER_PARTLY && f.answer == FILE_ANSWER_REJECTED) {
+        return SG_OK; /* That batch is rejected with all the others. */
+    }
     bool is_further = x->answer == FILE_ANSWER_PARTLY && f.answer == FILE_ANSWER_PARTLY &&
                       !is_within(apply_text(a, x->why, REASON_SIZE_MAX), f.answer_why); /* Another batch. */
     return x->answer > f.answer || is_contrary || is_further ? answered(a, &f, x, inbound) : SG_OK;

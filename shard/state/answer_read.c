@@ -89,8 +89,10 @@ static struct span subject_of(struct arena *a, const struct ack_said *said)
 /* What is understood neither as an answer nor as a file of ours is not about us: a line of headings, for one. */
 static enum sg_err take(struct rows *r, const struct ack_said *said, struct arena *a, struct command *c)
 {
-    struct command_answer x = {
-        .line = said->line, .subject = subject_of(a, said), .why = short_text(a, said->reason)};
+    struct command_answer x = {.line = said->line,
+                               .subject = subject_of(a, said),
+                               .why = short_text(a, said->reason),
+                               .is_of_batch = said->is_of_batch};
     bool has_file = said->name.n > 0 || !day_is_none(said->date);
     enum sg_err err = has_file ? find(r, said, a, &x.file) : SG_NOTFOUND;
     if (err != SG_OK && err != SG_NOTFOUND) {
@@ -107,12 +109,12 @@ static enum sg_err take(struct rows *r, const struct ack_said *said, struct aren
     } else if (x.file == 0) {
         x.why = span_str("no file of this routing number is known by that");
     }
-    /* Each rejected batch has a line of its own: people must hear of all of them. */
-    for (size_t i = 0; x.answer == FILE_ANSWER_PARTLY && i < c->returns.answers_count; i++) {
+    /* Batches of one file with one answer are told together. */
+    for (size_t i = 0; x.is_of_batch && x.answer != FILE_ANSWER_NONE && i < c->returns.answers_count; i++) {
         struct command_answer *same = &c->returns.answers[i];
         if (same->file == x.file && same->answer == x.answer) {
             const char *both = arena_printf(a, SPAN_FMT "; " SPAN_FMT, SPAN_ARG(same->why), SPAN_ARG(x.why));
-            same->why = short_text(a, span_str(both));
+            same->why = x.why.n > 0 ? short_text(a, span_str(both)) : same->why;
             return SG_OK;
         }
     }

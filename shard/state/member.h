@@ -22,6 +22,12 @@
 struct processing member_processing(const struct window_row *w, const struct command_seal *seal,
                                     uint32_t level);
 
+/* Where the shard's own trace sequence begins, and begins again. */
+static inline uint32_t member_trace_floor(const struct shard_settings *s)
+{
+    return s->keep_traces ? TRACE_KEPT_MAX + 1 : 1;
+}
+
 /* The sequence part of the trace number of the member at this place. */
 static inline uint32_t member_trace(const struct command_seal *seal, size_t place, const struct transfer *t)
 {

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 
+#include "shard/ach/inbound.h"
 #include "shard/state/answer.h"
 #include "shard/state/families.h"
 #include "shard/state/inbound.h"
@@ -10,11 +11,20 @@
 
 /* --- One item ------------------------------------------------------------------------------------- */
 
+static bool is_harmless(struct span why)
+{
+    size_t n = sizeof ACH_INBOUND_HARMLESS - 1;
+    return why.n >= n && span_is(span_of(why.p + why.n - n, n), ACH_INBOUND_HARMLESS);
+}
+
 const char *item_advice(const struct item_row *item)
 {
     switch (item->fault) {
     case ITEM_FAULT_UNREADABLE:
-        return "look at the line in the file; ask the bank for what it should say, and book that by hand";
+        return is_harmless(item->item.why) ? "nothing is to be booked: ask the bank to mend its files, or "
+                                             "forgive this by inbound_lenient"
+                                           : "look at the line in the file; ask the bank for what it should "
+                                             "say, and book that by hand";
     case ITEM_FAULT_UNKNOWN:
         return "find the payment by its amount and day ('transfers find'), or tell the bank that it is not "
                "yours";

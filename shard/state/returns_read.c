@@ -134,9 +134,12 @@ static bool is_same_account(struct span ours, struct span theirs)
     return at == ours.n;
 }
 
-/* Nobody else can compare the account: apply has no keys. What the bank leaves out is not compared. *fits: by all that
- * the item says it may be this payment. */
-static enum sg_err compare(struct rows *r, const struct ach_item *item, struct command_item *out, bool *fits)
+/* How well a payment that had the item's trace number fits it. */
+enum likeness { LIKE_NOBODY, LIKE_BY_NUMBER, LIKE_BY_RECEIVER, LIKE_BY_CONTENT, LIKE_IN_ALL };
+
+/* Nobody else can compare the account: apply has no keys. What the bank leaves out is not compared. */
+static enum sg_err compare(struct rows *r, const struct ach_item *item, struct command_item *out,
+                           enum likeness *like)
 {
     struct arena arena = ARENA_INIT;
     struct transfer_row row;
@@ -145,16 +148,22 @@ static enum sg_err compare(struct rows *r, const struct ach_item *item, struct c
     enum sg_err err = out->seq == 0 ? SG_NOTFOUND : store_get_transfer(r, out->seq, &arena, &row);
     err = err == SG_OK ? store_content(r, &row, &arena, &t) : err;
     out->is_other_account = err == SG_OK && item->account.n > 0 && !is_same_account(t.account, item->account);
-    *fits = err == SG_OK && row.state != TRANSFER_CANCELLED && !out->is_other_account &&
-            (out->rdfi == 0 || out->rdfi == t.rdfi.n / 10) &&
-            (!is_about_money || (item->amount.n == t.amount.n && item->side == t.side)) &&
-            (day_is_none(out->day) || out->day.n >= row.effective.n);
+    if (err != SG_OK || out->is_other_account || (out->rdfi != 0 && out->rdfi != t.rdfi.n / 10)) {
+        *like = LIKE_BY_NUMBER;
+    } else if (row.state == TRANSFER_CANCELLED ||
+               (is_about_money && (item->amount.n != t.amount.n || item->side != t.side))) {
+        *like = LIKE_BY_RECEIVER;
+    } else { /* An entry is told once more before it settles, and comes back after that. */
+        bool is_due = item->kind == ITEM_ENTRY ? row.reconciled == 0
+                                               : day_is_none(out->day) || out->day.n >= row.effective.n;
+        *like = is_due ? LIKE_IN_ALL : LIKE_BY_CONTENT;
+    }
     arena_release(&arena);
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
-/* The newest payment of this trace number that fits; if none does, the newest, so that people hear what is wrong with
- * it. *is_offset: it balances a batch, and is no payment. */
+/* Of the payments with this trace number the newest that fits best: where it does not fit in all, people hear what is wrong
+ * with it. *is_offset: it balances a batch, and is no payment. */
 static enum sg_err find_payment(struct tracer *t, const struct ach_item *item, struct command_item *out,
                                 bool *is_offset)
 {
@@ -162,13 +171,14 @@ static enum sg_err find_payment(struct tracer *t, const struct ach_item *item, s
     const struct trace_range *range;
     uint32_t trace = (uint32_t)(out->original_trace % TRACE_PREFIX);
     size_t at = 0;
-    bool fits = false;
-    bool is_newest = true;
+    enum likeness best = LIKE_NOBODY;
     enum sg_err err = find_range(t, trace, &at, &range);
-    while (err == SG_OK && range != NULL && !fits) {
+    while (err == SG_OK && range != NULL && best != LIKE_IN_ALL) {
         struct command_item found = blank;
-        bool balances = range->kept_last == 0 && trace - range->first >= range->entries;
-        if (range->kept_last != 0) {
+        enum likeness like = LIKE_NOBODY;
+        bool is_kept = range->kept_last != 0;
+        bool balances = !is_kept && trace - range->first >= range->entries;
+        if (is_kept) {
             const struct command_seal seal = {.file = range->file,
                                               .trace_start = range->first,
                                               .trace_last = range->kept_last,
@@ -177,13 +187,14 @@ static enum sg_err find_payment(struct tracer *t, const struct ach_item *item, s
         } else if (!balances) {
             err = find_member(t, range->file, trace - range->first, &found.seq);
         }
-        err = err == SG_OK ? compare(t->rows, item, &found, &fits) : err;
-        if (is_newest || fits) {
+        bool is_gap = is_kept && found.seq == 0;
+        err = err == SG_OK && !is_gap ? compare(t->rows, item, &found, &like) : err;
+        if (like > best) {
+            best = like;
             *out = found;
             *is_offset = balances;
         }
-        is_newest = is_newest && range->kept_last != 0 && found.seq == 0; /* It has a gap there. */
-        err = err == SG_OK && !fits ? find_range(t, trace, &at, &range) : err;
+        err = err == SG_OK && best != LIKE_IN_ALL ? find_range(t, trace, &at, &range) : err;
     }
     return err;
 }

@@ -51,14 +51,15 @@ static const char *judge_numbers(const struct apply *a, const struct command_sea
 }
 
 /* A durable counter that wraps only where a file would not fit. */
-static const char *judge_trace(const struct apply *a, const struct command_seal *s)
+static const char *judge_trace(const struct apply *a, const struct command_seal *s, uint32_t floor)
 {
     if (s->trace_last != 0) { /* Its members say them: judge_member(). */
         return a->command->level >= LEVEL_KEPT_TRACES ? NULL : "no trace numbers are kept under this level";
     }
-    uint64_t room = (uint64_t)TRACE_SEQUENCE_MAX - a->counters.next_trace + 1;
+    uint32_t next = a->counters.next_trace > floor ? a->counters.next_trace : floor;
+    uint64_t room = (uint64_t)TRACE_SEQUENCE_MAX - next + 1;
     uint64_t wanted = (uint64_t)s->totals.entries + s->offsets_count;
-    uint32_t start = wanted <= room ? a->counters.next_trace : 1;
+    uint32_t start = wanted <= room ? next : floor;
     if (s->trace_start != start) {
         return "trace numbers do not start where the last file ended";
     }
@@ -276,9 +277,6 @@ static enum sg_err judge(struct apply *a, struct seal_work *s)
     if (s->conflict == NULL) {
         s->conflict = judge_numbers(a, s->seal);
     }
-    if (s->conflict == NULL) {
-        s->conflict = judge_trace(a, s->seal);
-    }
     if (s->conflict != NULL) {
         return SG_OK;
     }
@@ -293,7 +291,8 @@ static enum sg_err judge(struct apply *a, struct seal_work *s)
         s->conflict = "not of a stream of its window's settings";
     }
     if (err == SG_OK && s->conflict == NULL) {
-        s->conflict = judge_offsets(s);
+        s->conflict = judge_trace(a, s->seal, member_trace_floor(&s->settings.shard));
+        s->conflict = s->conflict != NULL ? s->conflict : judge_offsets(s);
     }
     if (err == SG_OK && s->conflict == NULL) {
         err = partner_judge(a, &s->settings, s->seal, &s->conflict);

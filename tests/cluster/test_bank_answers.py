@@ -78,7 +78,9 @@ def test_rejected_files_and_batches():
         shown = c.ask("files", "show", 1, "--shard", A)
         same([shown["answer"], shown["answer_reason"]], ["rejected", "FC104-INCOMPLETE BLOCKING ON FILE"], "the operator's answer")
         until("status tells of it", lambda: d.kinds() == ["rejected"])
-        c.run("files", "requeue", 1, "--shard", A)
+        d.put(f"{first.name};1;REJECTED\n{first.name};;REJECTED\n".encode())
+        check("which batch is meant" in d.alerts()[-1], f"a line without its batch: {d.alerts()}")
+        c.run("files", "requeue", 1, "--shard", A)  # It is rejected as a whole, as before.
         c.wait_untroubled()  # A person has acted.
 
         second = d.send([transfer(A, entry_description=text) for text in ("B", "C", "D")])
@@ -89,7 +91,7 @@ def test_rejected_files_and_batches():
         c.run("files", "requeue", 2, "--shard", A, "--entries", second.entries[1].id)
         for text in ("4;REJECTED\n", "2;REJECTED\n"):
             d.put(f"{second.name};{text}".encode())
-        same([text.partition(":")[0] for text in d.alerts() if "batch" in text],
+        same([text.partition(":")[0] for text in d.alerts() if "REJECTED" in text and "accepted" in text],
              [f"the bank has not accepted {which} payments of this file" for which in ("all", "further")], "each batch once")
 
 
@@ -178,8 +180,10 @@ def test_trace_numbers_that_are_kept():
         sent = d.bank.files()
         kept = [e for i, e in enumerate(AchFile("one", texts[0].encode()).entries) if i not in (1, 700)]
         same([f.entries for f in sent[:2]], [kept, AchFile("other", texts[1].encode()).entries], "entries as they came")
-        same([e.trace[8:] for e in sent[2].entries], ["0000001", "0000002"], "the shard's own sequence is untouched")
+        same([e.trace[8:] for e in sent[2].entries], ["9000001", "9000002"], "the shard's own sequence lies apart")
         check(all(c.ask("files", "verify", n, "--shard", A)["ok"] for n in (1, 2, 3)), "each is built again as it was")
+        d.put(sent[0].data)  # The newer file has some of its numbers.
+        same([c.ask("transfers", "show", i[1 + (i is ids[0])], "--shard", A).get("reconciled") for i in ids], [{"inbound": 1}, None], "told once more")
         places = (0, 1, 698, 699, len(kept) - 1)
         day = datetime.datetime.strptime(sent[0].data.split(b"\n")[1][69:75].decode(), "%y%m%d").date()  # That they settle on.
         d.put(returned(sent[0].data, [(place, "R03", "", None) for place in places], day))

@@ -111,6 +111,7 @@ def test_more_files_than_a_page():
         for name, text in [(f"a{i:04}", "of old\n") for i in range(PAGE_NAMES + 1)] + [("z", "today\n")]:
             with open(os.path.join(place, name), "w", encoding="ascii") as f:
                 f.write(text)
+        os.symlink("z", os.path.join(place, "latest"))  # It can't be read, and delays no other file.
         c.start()
         c.run("upgrade", "finalize")
         c.apply(settings(A, more={"inbound": f"[{{dir: {place}, kind: acks, after: keep, every: 1s}}]"}))
