@@ -95,6 +95,15 @@ def test_rejected_files_and_batches():
              [f"the bank has not accepted {which} payments of this file" for which in ("all", "further")], "each batch once")
 
 
+def test_batches_of_two_files_in_one_answer():
+    with Cluster() as c:
+        d = Desk(c, ack_forms=FORMS)
+        first, second = (d.send([transfer(A, entry_description=text) for text in ("B", "C")]) for _ in range(2))
+        d.put(f"{first.name};1;REJECTED\n{second.name};2;REJECTED\n".encode())
+        same([c.ask("files", "show", n, "--shard", A).get("answer_reason") for n in (1, 2)],
+             ["batch 1 REJECTED", "batch 2 REJECTED"], "each file has its own")
+
+
 def test_files_that_fail_or_change():
     with Cluster() as c:
         d = Desk(c)

@@ -126,5 +126,19 @@ def test_check_and_diff():
             c.run("ach", "diff", "a.ach", "-", given=made.replace(old, new), status=1)
 
 
+def test_diff_sees_each_field_of_a_batch_header():
+    fields = {"company name": 4, "discretionary data": 20, "company id": 40, "description": 53, "descriptive date": 63}
+    with Cluster() as c:
+        made = build(c, [transfer(A)]).stdout
+        with open(os.path.join(c.dir, "a.ach"), "w", encoding="ascii") as f:
+            f.write(made)
+        for name, column in fields.items():
+            at = made.index("\n5") + 1 + column
+            other = made[:at] + "7" + made[at + 1:]
+            if name == "company id":  # The batch's control has it, too.
+                other = made.replace(COMPANIES["acme"][1], "7" + COMPANIES["acme"][1][1:])
+            same(c.cli("ach", "diff", "a.ach", "-", given=other).returncode, 1, name)
+
+
 if __name__ == "__main__":
     main()

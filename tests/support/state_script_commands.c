@@ -35,12 +35,13 @@ static size_t take_hooks(struct script *s, struct hook_settings out[2])
     return count;
 }
 
-/* shut=R02: a return with this code shuts its account. */
-static void take_shut(struct script *s, struct shard_settings *out)
+/* shut=R02: a return with this code shuts its account. inbound=KIND: what the bank has for us. */
+static void take_returns(struct script *s, struct shard_settings *out)
 {
     out->refuse_after = arena_array(&s->arena, 1, sizeof *out->refuse_after);
     out->refuse_after[0] = script_text(script_arg(s, "shut"));
     out->refuse_after_count = out->refuse_after[0].n > 0 ? 1 : 0;
+    script_inbound_dir(s, out);
 }
 
 static void do_settings(struct script *s)
@@ -74,7 +75,7 @@ static void do_settings(struct script *s)
     bool holds = rule.over.n > 0 || rule.first_payment || rule.changed_account || rule.a_day > 0;
     settings->shard.hold_when = &rule;
     settings->shard.hold_when_count = holds ? 1 : 0;
-    take_shut(s, &settings->shard);
+    take_returns(s, &settings->shard);
     s->has_rules = shard_knows_receivers(&settings->shard);
     settings->shard.routing_number.n = (uint32_t)script_number(s, "aba", STATE_RIG_GROUP);
     if (script_arg(s, "confirm_within") != NULL || script_arg(s, "confirm_by") != NULL) {

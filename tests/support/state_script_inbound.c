@@ -11,6 +11,22 @@
 #include "shard/state/inbound.h"
 #include "tests/support/state_script.h"
 
+void script_inbound_dir(struct script *s, struct shard_settings *out)
+{
+    const char *kind = script_arg(s, "inbound");
+    if (kind == NULL) {
+        return;
+    }
+    struct inbound_settings *d = arena_array(&s->arena, 1, sizeof *d);
+    *d = (struct inbound_settings){.dir = span_str("outbox"), .match = span_str("*"), .every_ms = 60000};
+    while (strcmp(inbound_kind_name(d->kind), kind) != 0) {
+        d->kind++;
+        assert_true(d->kind < INBOUND_KINDS);
+    }
+    out->inbound = d;
+    out->inbound_count = 1;
+}
+
 /* inbound as=begin|piece|stored|failed|removed|retry number=N dir=.. name=.. size=BYTES of=LETTER from=N changed=MS
  * reason=..: a file of so many of this letter. */
 void script_inbound(struct script *s)

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "shard/state/event.h"
+#include "shard/state/exposure.h"
 #include "shard/state/keys.h"
 #include "tests/support/state_script.h"
 
@@ -422,6 +423,19 @@ static enum sg_err show_streams(struct script *s, struct rows *rows)
     return err;
 }
 
+/* used originator=NAME [day=DAY]: cents that count against the limit of exposure. */
+static enum sg_err show_used(struct script *s, struct rows *rows)
+{
+    struct settings settings;
+    uint64_t cents = 0;
+    assert_int_equal(state_settings(rows, 0, &s->arena, &settings), SG_OK);
+    assert_int_equal(settings.shard.exposure_count, 1);
+    enum sg_err err = exposure_used(rows, settings.shard.exposure, script_text(script_arg(s, "originator")),
+                                    script_day(script_arg(s, "day")), &cents);
+    bytes_printf(&s->out, "%llu used\n", (unsigned long long)cents);
+    return err;
+}
+
 static enum sg_err show_hooks(struct script *s, struct rows *rows)
 {
     struct hook_row *list = NULL;
@@ -457,6 +471,7 @@ const struct script_verb script_questions[] = {
     {"removed", NULL, show_removed},
     {"to-export", NULL, show_to_export},
     {"receivers", NULL, show_receivers},
+    {"used", NULL, show_used},
     {"hooks", NULL, show_hooks},
     {"inbounds", NULL, script_inbounds},
     {"exceptions", NULL, script_exceptions},

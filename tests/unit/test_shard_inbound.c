@@ -491,6 +491,29 @@ static void test_more_files_than_a_page(void **state)
     }
 }
 
+static enum world_verdict first_page_only(struct world *w, const struct world_leader *l,
+                                          const struct bank_request *r)
+{
+    (void)w;
+    (void)l;
+    return r->op == BANK_LIST && r->after.n > 0 ? WORLD_FAIL : WORLD_RUN;
+}
+
+static void test_a_page_that_always_fails_hides_none_before_it(void **state)
+{
+    (void)state;
+    struct world *w = world_with_inbound(false, NULL);
+    w->page_names = 1;
+    w->on_request = first_page_only;
+    world_put(w, BANK_INBOUND, "R1", "in the first page");
+    world_put(w, BANK_INBOUND, "R2", "in the second one");
+    (void)world_elect(w);
+    world_run(w, 60 * MINUTE_MS);
+    assert_int_equal(look(w, 1, "in the first page"), INBOUND_STORED);
+    assert_int_equal(world_events(w, "alert"), 1);
+    world_free(w);
+}
+
 /* --- The tests see what they should ------------------------------------------------------------- */
 
 static void test_planted_bugs_are_found(void **state)
@@ -528,6 +551,7 @@ int main(void)
         cmocka_unit_test(test_the_copy_stays_goes_or_moves),
         cmocka_unit_test(test_a_majority_first),
         cmocka_unit_test(test_more_files_than_a_page),
+        cmocka_unit_test(test_a_page_that_always_fails_hides_none_before_it),
         cmocka_unit_test(test_one_that_grows),
         cmocka_unit_test(test_one_from_before_all_time),
         cmocka_unit_test(test_the_same_again),

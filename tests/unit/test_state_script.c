@@ -160,7 +160,8 @@ int main(void)
         SCRIPT("abandoned"),  SCRIPT("streams"),  SCRIPT("stream_holds"), SCRIPT("webhooks"),
         SCRIPT("quarantine"), SCRIPT("retired"),  SCRIPT("inbound"),      SCRIPT("recover"),
         SCRIPT("returns"),    SCRIPT("shut"),     SCRIPT("answers"),      SCRIPT("told"),
-        SCRIPT("rates"),      SCRIPT("export"),   SCRIPT("requeue"),
+        SCRIPT("rates"),      SCRIPT("export"),   SCRIPT("requeue"),      SCRIPT("retries"),
+        SCRIPT("prenotes"),   SCRIPT("used"),     SCRIPT("partly"),
     };
     hash_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
