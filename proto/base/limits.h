@@ -715,6 +715,8 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define MALLOC_CACHED_MAX_BYTES 1040      /* The largest of them, */
 #define MALLOC_SIZE_STEP 16               /* and how much larger one size is than the one before. */
 #define MEMORY_HEAP_BYTES (64 << 20)      /* Of glibc's heaps for threads. */
+#define MEMORY_DISCARD_MIN_BYTES \
+    (2 << 20) /* Pages of a larger piece go back to the system when it is freed. */
 #define MEMORY_MAPPED_MIN_BYTES (4 << 20) /* What is larger comes from the system and goes back to it. */
 #define ARENA_BLOCK_MIN_BYTES 4096u
 #define ARENA_BLOCK_MAX_BYTES (256u << 10) /* Growth stops here; a larger request gets its own size. */

@@ -39,7 +39,7 @@ void mem_free(void *p)
 
 void mem_discard(void *p, size_t size)
 {
-    if (size < MEMORY_MAPPED_MIN_BYTES) {
+    if (size < MEMORY_DISCARD_MIN_BYTES) {
         return;
     }
     size_t page = (size_t)sysconf(_SC_PAGESIZE);

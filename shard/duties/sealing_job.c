@@ -406,6 +406,11 @@ static void work_on_window(struct sealing_job *j, struct rows *rows, struct aren
         return;
     }
     file_share_init(&d.share, a);
+    /* Room for all at once: a list that grows leaves its earlier places in this thread's heap. */
+    uint64_t most = d.counters.pending_count < d.settings.shard.max_lines ? d.counters.pending_count
+                                                                          : d.settings.shard.max_lines;
+    (void)bytes_extend(&d.share.entries, (size_t)(most + 1) * sizeof *d.entries);
+    bytes_clear(&d.share.entries);
     err = gather(&d);
     size_t found = d.count;
     if (err != SG_OK) {
