@@ -25,7 +25,8 @@
  *                         drains and pins; webhooks, screening; payments set aside that no file
  *                         can be made with; foreign batches; earlier versions of the
  *                         configuration; retired shards, test shards;
- *                         endpoints of a program that has the node inside; groups that sleep
+ *                         endpoints of a program that has the node inside; groups that sleep;
+ *                         trace numbers that are kept
  *
  * A new level: raise LEVEL_MAX (limits.h), give it its program in level_program(), a row
  * here, and ask `level >= N` wherever the two differ. The old side goes when
