@@ -63,9 +63,6 @@ endforeach()
 if(SHARDGATE_FAULTS)
     add_subdirectory(sim)
     add_dependencies(programs sim sim_anomaly)
-    if(SHARDGATE_CLUSTER_BIN_DIR) # The tests run that directory's.
-        set_target_properties(sim sim_anomaly sim_world PROPERTIES EXCLUDE_FROM_ALL TRUE)
-    endif()
 endif()
 add_subdirectory(fuzz)
 
@@ -92,7 +89,7 @@ foreach(script IN LISTS cluster_scripts)
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir}")
 endforeach()
 # These judge no times and flush little: they run one after the other beside the others, on ports of their own.
-foreach(name verbs documents build inbound inbound_once bank_answers holds apply keys access gpg)
+foreach(name verbs documents build inbound inbound_once bank_answers holds keys access gpg)
     set_tests_properties(cluster_${name} PROPERTIES RESOURCE_LOCK cluster_beside COST 100
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir};SHARDGATE_FIRST_PORT=10000")
 endforeach()

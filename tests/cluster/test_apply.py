@@ -63,7 +63,7 @@ def terminal(c, keys, resize=False):
     top = subprocess.Popen([program("shardgate"), "top"], stdin=child, stdout=child, stderr=child, env=env,
                            start_new_session=True, preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
     written = b""
-    while b"q ends it" not in written:
+    while b"\x1b[J" not in written.partition(b"q ends it")[2]:  # The end of its first picture.
         written += os.read(parent, 65536)
     if resize:  # It draws anew at once, and no line is longer than the window.
         fcntl.ioctl(parent, termios.TIOCSWINSZ, struct.pack("HHHH", 10, 40, 0, 0))

@@ -31,7 +31,7 @@ foreach(mode seeds same scenarios regress planted)
         COMMAND nice -n 10 python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_sim.py ${sim_bin_dir}/sim ${mode})
     set_tests_properties(sim_${mode} PROPERTIES LABELS sim TIMEOUT 900)
 endforeach()
-set_tests_properties(sim_planted PROPERTIES COST 950) # The longest on one processor: it begins early.
+set_tests_properties(sim_scenarios PROPERTIES COST 950) # The longest on one processor: it begins early.
 # Of those modes what answers soon.
 add_test(NAME sim_few COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/test_sim.py ${sim_bin_dir}/sim few)
 set_tests_properties(sim_few sim_regress PROPERTIES LABELS "sim;quick" TIMEOUT 900)

@@ -278,7 +278,8 @@ static void do_list(struct errand *e)
     }
     bank_list_end(&e->list);
     /* Few seeds lay out a whole page of files, so every other seed has short pages. */
-    if (e->place == BANK_INBOUND && e->bank->sim->plan.seed % 2 == 0 && e->list.names_count > SHORT_PAGE_NAMES) {
+    if (e->place == BANK_INBOUND && e->bank->sim->plan.seed % 2 == 0 &&
+        e->list.names_count > SHORT_PAGE_NAMES) {
         e->list.names_count = SHORT_PAGE_NAMES;
         e->list.has_more = true;
     }

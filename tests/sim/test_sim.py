@@ -22,6 +22,7 @@ FEW_SEEDS = "1..60"
 SAME = "1..12"
 SCENARIO_SEEDS = "1..4"
 FEW = {"flood": "1..1", "long_history": "1..1"}  # Tens of thousands of transfers each.
+PLANTED_SEEDS = "1..300"
 HELD = "1..3"
 FOLDED = 40  # FOLD_LINES of world.c.
 
@@ -120,7 +121,10 @@ def planted(sim):
         must_hold(run(sim, "--seeds", HELD, *scenario_arguments(words, 0)))
     missed = []
     for row in rows:
-        result = run(sim, "--seeds", f"1..{row[1]}", *scenario_arguments(row, 2), bug=row[0])
+        result = run(sim, "--seeds", f"{row[1]}..{row[1]}", *scenario_arguments(row, 2), bug=row[0])
+        if result.returncode == 0:  # What a seed draws changes with the simulator.
+            result = run(sim, "--seeds", PLANTED_SEEDS, *scenario_arguments(row, 2), bug=row[0])
+            print(f"{row[0]}: note another seed in planted.txt: {re.findall(r'seed [0-9]+ breaks', result.stdout)}")
         if result.returncode == 0:
             missed.append(row[0])
         elif result.returncode != 1:
@@ -128,7 +132,7 @@ def planted(sim):
         else:
             must_tell(row[0], result.stdout)
     if missed:
-        sys.exit("not found within their seeds: " + ", ".join(missed))
+        sys.exit("not found within seeds " + PLANTED_SEEDS + ": " + ", ".join(missed))
     print(f"{len(rows)} bugs, all found")
 
 
