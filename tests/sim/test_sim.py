@@ -117,7 +117,7 @@ def must_tell(name, text):
 
 def planted(sim):
     rows = table("planted.txt")
-    for words in sorted({tuple(row[2:]) for row in rows if len(row) > 2}):
+    for words in sorted({tuple(row[2:]) for row in rows if "=" in "".join(row[2:])}):  # scenarios() has those without changes.
         must_hold(run(sim, "--seeds", HELD, *scenario_arguments(words, 0)))
     missed = []
     for row in rows:
