@@ -136,7 +136,7 @@ static void test_defer_runs_once_at_the_end_of_a_turn(void **state)
     loop_after(a.loop, &a.task, 1);
     loop_after(b.loop, &b.task, 1);
     run_for(u, 10);
-    run_for(u, 1); /* On a busy machine the first run may end with the first turn. */
+    run_for(u, 1);                      /* On a busy machine the first run may end with the first turn. */
     assert_string_equal(trace, "abdb"); /* b's delay of 0 waits for a later turn. */
     uvloop_free(u);
 }
