@@ -602,6 +602,11 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define ACK_TEXT_MAX_BYTES (256u << 10) /* Of such a text, which one command applies, */
 #define ACK_ANSWERS_MAX 200             /* and files that it is about. */
 
+/* --- What status looks at ------------------------------------------------- */
+#define ATTENTION_WINDOWS_MAX 64 /* The newest; what is older is in files, or on hold as files. */
+#define ATTENTION_FILES_MAX 64   /* The newest, of ours and of the bank's. */
+#define SUMMARY_FILES_MAX 8      /* The newest file that is at the bank is among so many. */
+
 /* --- Audit trail ---------------------------------------------------------- */
 #define AUDIT_KEPT_MAX_BYTES (256ull << 20) /* Of its records; the oldest go, exported or not. */
 #define AUDIT_BATCH_MAX 64                  /* Records in one log entry. */

@@ -9,9 +9,6 @@
 #include "shard/state/modifier.h"
 #include "shard/state/store.h"
 
-#define WINDOWS_LOOKED_AT 64 /* The newest; what is older is in files, or on hold as files. */
-#define FILES_LOOKED_AT 64   /* The newest, of ours and of the bank's. */
-
 struct attention_list {
     struct rows *rows;
     struct arena *arena;
@@ -116,7 +113,7 @@ static enum sg_err add_windows(struct attention_list *l, const struct file_row *
     size_t count;
     char aba[ABA_TEXT_SIZE];
     bool is_later_done = false;
-    enum sg_err err = state_windows(l->rows, WINDOWS_LOOKED_AT, l->arena, &w, &count);
+    enum sg_err err = state_windows(l->rows, ATTENTION_WINDOWS_MAX, l->arena, &w, &count);
     (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         if (w[i].state == WINDOW_MISSED && !is_later_done) {
@@ -196,7 +193,7 @@ static enum sg_err add_hooks(struct attention_list *l)
 /* A file of the bank's that failed may hold returns. The bank has mended it when its name has a newer file. */
 static enum sg_err add_failed(struct attention_list *l, const char *aba)
 {
-    struct page page = {.rows_max = FILES_LOOKED_AT};
+    struct page page = {.rows_max = ATTENTION_FILES_MAX};
     struct inbound_row *f;
     size_t count = 0;
     enum sg_err err = state_inbound_page(l->rows, &page, l->arena, &f, &count);
@@ -221,7 +218,7 @@ static enum sg_err add_rejected(struct attention_list *l, const char *aba)
 {
     struct file_row *f;
     size_t count = 0;
-    enum sg_err err = state_files(l->rows, FILES_LOOKED_AT, l->arena, &f, &count);
+    enum sg_err err = state_files(l->rows, ATTENTION_FILES_MAX, l->arena, &f, &count);
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         bool is_rejected = f[i].answer == FILE_ANSWER_REJECTED || f[i].answer == FILE_ANSWER_PARTLY;
         if (is_rejected && f[i].state == FILE_UPLOADED && f[i].requeued.count == 0 &&

@@ -70,7 +70,9 @@ void counters_move(struct counters_row *c, enum transfer_state from, enum transf
         bucket_add(side_of(&c->held, side), amount);
     }
     if (from == TRANSFER_QUARANTINED) {
-        bucket_take(side_of(&c->quarantined, side), amount);
+        /* Older stores counted these without their cents. The sum is only shown; c->held is exact. */
+        struct bucket b = side_of(&c->quarantined, side);
+        bucket_take(b, amount.n <= b.cents->n ? amount : *b.cents);
     }
     if (to == TRANSFER_QUARANTINED) {
         bucket_add(side_of(&c->quarantined, side), amount);

@@ -344,9 +344,6 @@ static void fill_day(struct shard_summary *out, struct rows *rows, const struct 
     arena_release(&a);
 }
 
-/* The newest file that is at the bank is among the last few. */
-#define FILES_LOOKED_AT 8
-
 static void fill_streams(struct shard_summary *out, struct rows *rows)
 {
     struct arena a = ARENA_INIT;
@@ -401,7 +398,7 @@ static void fill_figures(struct shard_summary *out, struct rows *rows, int64_t n
     if (state_windows(rows, 1, &a, &window, &count) == SG_OK && count > 0) {
         out->window = *window;
     }
-    if (state_files(rows, FILES_LOOKED_AT, &a, &files, &count) != SG_OK) {
+    if (state_files(rows, SUMMARY_FILES_MAX, &a, &files, &count) != SG_OK) {
         count = 0;
     }
     for (size_t i = 0; i < count && out->upload_ms == 0; i++) {

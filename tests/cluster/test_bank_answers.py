@@ -192,7 +192,8 @@ def test_trace_numbers_that_are_kept():
         same([e.trace[8:] for e in sent[2].entries], ["9000001", "9000002"], "the shard's own sequence lies apart")
         check(all(c.ask("files", "verify", n, "--shard", A)["ok"] for n in (1, 2, 3)), "each is built again as it was")
         d.put(sent[0].data)  # The newer file has some of its numbers.
-        same([c.ask("transfers", "show", i[1 + (i is ids[0])], "--shard", A).get("reconciled") for i in ids], [{"inbound": 1}, None], "told once more")
+        same([c.ask("transfers", "show", i, "--shard", A).get("reconciled") for i in (ids[0][2], ids[1][1])],
+             [{"inbound": 1}, None], "only the older file's payment is reconciled")
         places = (0, 1, 698, 699, len(kept) - 1)
         day = datetime.datetime.strptime(sent[0].data.split(b"\n")[1][69:75].decode(), "%y%m%d").date()  # That they settle on.
         d.put(returned(sent[0].data, [(place, "R03", "", None) for place in places], day))

@@ -469,6 +469,26 @@ static void test_what_the_bank_sends_has_room(void **state)
     state_rig_release(&rig);
 }
 
+/* Older stores have the number of quarantined transfers, and not their cents. */
+static void test_quarantined_before_cents_were_counted(void **state)
+{
+    (void)state;
+    struct counters_row c = {.next_seq = 3, .next_file = 1};
+    const struct cents older = {100};
+    const struct cents newer = {40};
+    assert_true(counters_accept(&c, SIDE_DEBIT, older));
+    assert_true(counters_accept(&c, SIDE_DEBIT, newer));
+    counters_move(&c, TRANSFER_PENDING, TRANSFER_QUARANTINED, SIDE_DEBIT, older);
+    c.quarantined.debit.n = 0;
+    counters_move(&c, TRANSFER_PENDING, TRANSFER_QUARANTINED, SIDE_DEBIT, newer);
+    counters_move(&c, TRANSFER_QUARANTINED, TRANSFER_PENDING, SIDE_DEBIT, older);
+    counters_move(&c, TRANSFER_QUARANTINED, TRANSFER_CANCELLED, SIDE_DEBIT, newer);
+    counters_check(&c);
+    assert_int_equal(c.quarantined.count, 0);
+    assert_int_equal(c.quarantined.debit.n, 0);
+    assert_int_equal(c.pending_debit.n, older.n);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -481,6 +501,7 @@ int main(void)
         cmocka_unit_test(test_an_id_given_twice_goes_into_no_file),
         cmocka_unit_test(test_damaged_commands),
         cmocka_unit_test(test_what_the_bank_sends_has_room),
+        cmocka_unit_test(test_quarantined_before_cents_were_counted),
     };
     hash_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
