@@ -64,7 +64,7 @@ bool tally_wait(struct tally *t, const unsigned *counter, unsigned value)
     return reached;
 }
 
-struct connection *tally_connect(const char *address, struct tls_identity *tls, struct tally *t)
+struct connection *tally_dial(const char *address, struct tls_identity *tls, struct tally *t)
 {
     struct connection *c = NULL;
     char why[200] = "";
@@ -73,6 +73,12 @@ struct connection *tally_connect(const char *address, struct tls_identity *tls, 
         .address = address, .tls = tls, .cluster = "test", .changed = tally_changed, .impl = t};
     assert_int_equal(connection_new(&options, &c, why, sizeof(why)), SG_OK);
     assert_true(tally_wait(t, &t->changes, changes + 1));
+    return c;
+}
+
+struct connection *tally_connect(const char *address, struct tls_identity *tls, struct tally *t)
+{
+    struct connection *c = tally_dial(address, tls, t);
     assert_true(connection_is_up(c));
     return c;
 }

@@ -28,6 +28,8 @@ void tally_init(struct tally *t);
 bool tally_wait(struct tally *t, const unsigned *counter, unsigned value);
 /* A connection that stands. tls: to a node of the cluster "test"; NULL: in clear. */
 struct connection *tally_connect(const char *address, struct tls_identity *tls, struct tally *t);
+/* The same, where the node may have closed the connection again already. */
+struct connection *tally_dial(const char *address, struct tls_identity *tls, struct tally *t);
 /* A ping with the number as argument "echo", which fake_node_echo() gives back: another answer is wrong.
  * p stays until the call has ended. */
 void tally_ask(struct connection *c, struct tally *t, struct probe *p, unsigned number, uint32_t timeout_ms);

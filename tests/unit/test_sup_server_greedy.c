@@ -363,7 +363,8 @@ static void test_who_has_most_connections_makes_room(void **state)
     }
     for (unsigned i = 0; i < ALL; i++) { /* All but the first and the last one are Mallory's. */
         tally_init(&t[i]);
-        c[i] = tally_connect(n.address, names[i == ALICE ? 0 : i == BOB ? 2 : 1], &t[i]);
+        c[i] = i == BOB ? tally_dial(n.address, names[2], &t[i])
+                        : tally_connect(n.address, names[i == ALICE ? 0 : 1], &t[i]);
         tally_ask(c[i], &t[i], &p[i], i, 20000);
         while (i == 1 && n.kept_count == 0) {
             (void)sched_yield();
