@@ -12,14 +12,17 @@
 #include "shard/duties/sealing.h"
 #include "shard/state/state.h"
 #include "shard/state/store.h"
-#include "storage/mem_kv.h"
 
 #define NODE "trial"
 #define TERM 1u
 
 struct trial {
-    struct mem_kv *disk;
-    struct kv kv;
+    struct kv *kv;
+    enum sg_err (*pause)(void *impl, uint64_t sealed_count);
+    void *impl;
+    struct kv_txn *txn; /* Of the commands since the last commit; NULL: there are none. */
+    unsigned finds_count;
+    uint64_t sealed_count;
     uint64_t group, index;
     const struct zone *zone;
     int64_t at_ms;
@@ -31,27 +34,32 @@ struct trial {
 
 /* --- A log of one replica, applied as it is written ----------------------------------------- */
 
+/* Before anything is read. */
+static enum sg_err commit(struct trial *t)
+{
+    struct kv_txn *txn = t->txn;
+    t->txn = NULL;
+    enum sg_err err = txn == NULL ? SG_OK : kv_commit(t->kv, txn);
+    return err == SG_OK ? t->pause(t->impl, t->sealed_count) : err;
+}
+
 static enum sg_err apply_encoded(struct trial *t, struct span command, char *why, size_t why_size)
 {
     struct bytes result = BYTES_NONE;
     struct arena a = ARENA_INIT;
     struct command_result decoded = {.err = SG_OK};
     struct digester digester;
-    struct kv_txn *txn;
     struct rows rows;
-    enum sg_err err = kv_begin(&t->kv, true, &txn);
-    if (err != SG_OK) {
-        return err;
+    enum sg_err err = t->txn != NULL ? SG_OK : kv_begin(t->kv, true, &t->txn);
+    if (err == SG_OK) {
+        digester_init(&digester);
+        rows_init(&rows, t->kv, t->txn, t->group);
+        rows.digester = &digester;
+        err = state_apply(&rows, ++t->index, TERM, command, &result);
+        rows_release(&rows);
     }
-    digester_init(&digester);
-    rows_init(&rows, &t->kv, txn, t->group);
-    rows.digester = &digester;
-    err = state_apply(&rows, ++t->index, TERM, command, &result);
-    rows_release(&rows);
-    if (err != SG_OK) {
-        kv_abort(&t->kv, txn);
-    } else {
-        err = kv_commit(&t->kv, txn);
+    if (err == SG_OK && t->index % TRIAL_COMMIT_COMMANDS == 0) {
+        err = commit(t);
     }
     if (err == SG_OK) {
         err = command_result_decode(span_bytes(&result), &a, &decoded);
@@ -60,6 +68,9 @@ static enum sg_err apply_encoded(struct trial *t, struct span command, char *why
         decoded.results[0].outcome == OUTCOME_REJECTED) {
         decoded.err = SG_INVALID;
         decoded.reason = decoded.results[0].reason;
+    }
+    if (err == SG_OK && decoded.results_count == 1 && decoded.results[0].outcome == OUTCOME_FOLDED) {
+        err = SG_EXISTS;
     }
     if (decoded.err != SG_OK) {
         err = decoded.err;
@@ -93,12 +104,12 @@ static enum sg_err use_numbers(struct trial *t, const struct trial_options *o)
     struct kv_txn *txn;
     struct rows rows;
     struct digester digester;
-    enum sg_err err = kv_begin(&t->kv, true, &txn);
+    enum sg_err err = kv_begin(t->kv, true, &txn);
     if (err != SG_OK) {
         return err;
     }
     digester_init(&digester);
-    rows_init(&rows, &t->kv, txn, t->group);
+    rows_init(&rows, t->kv, txn, t->group);
     rows.digester = &digester;
     err = store_put_modifiers(&rows, zone_local(t->zone, t->at_ms).day, (UINT64_C(1) << o->files_today) - 1);
     err = err == SG_OK ? store_get_counters(&rows, &counters) : err;
@@ -108,10 +119,10 @@ static enum sg_err use_numbers(struct trial *t, const struct trial_options *o)
     }
     rows_release(&rows);
     if (err != SG_OK) {
-        kv_abort(&t->kv, txn);
+        kv_abort(t->kv, txn);
         return err;
     }
-    return kv_commit(&t->kv, txn);
+    return kv_commit(t->kv, txn);
 }
 
 /* Nobody lets a payment go here, and nobody knows receivers or what came before: it has no holds, no screening, no rules and no
@@ -160,8 +171,9 @@ enum sg_err trial_new(const struct trial_options *o, struct trial **out, char *w
     struct command level = {.kind = COMMAND_LEVEL, .level_change = {.to = LEVEL_MAX}};
     struct bytes encoded = BYTES_NONE;
     CHECK(o->files_today <= FILE_MODIFIERS);
-    t->disk = mem_kv_new(NODE);
-    mem_kv_open(t->disk, &t->kv);
+    t->kv = o->kv;
+    t->pause = o->pause;
+    t->impl = o->impl;
     t->group = o->routing_number.n;
     t->zone = o->zone;
     t->at_ms = o->at_ms;
@@ -173,6 +185,7 @@ enum sg_err trial_new(const struct trial_options *o, struct trial **out, char *w
     err = err == SG_OK ? taken : err;
     bytes_release(&encoded);
     err = err == SG_OK ? choose_window(t, o->window, why, why_size) : err;
+    err = err == SG_OK ? commit(t) : err;
     err = err == SG_OK ? use_numbers(t, o) : err;
     if (err != SG_OK) {
         trial_free(t);
@@ -184,8 +197,9 @@ enum sg_err trial_new(const struct trial_options *o, struct trial **out, char *w
 
 void trial_free(struct trial *t)
 {
-    kv_close(&t->kv);
-    mem_kv_free(t->disk);
+    if (t->txn != NULL) {
+        kv_abort(t->kv, t->txn);
+    }
     arena_release(&t->arena);
     mem_free(t);
 }
@@ -222,7 +236,7 @@ static enum sg_err show_files(struct trial *t, struct last_file *last, char *why
     struct duty_read r;
     struct arena a = ARENA_INIT;
     struct file_row row;
-    enum sg_err err = duty_read_begin(&r, &t->kv, t->group);
+    enum sg_err err = duty_read_begin(&r, t->kv, t->group);
     if (err != SG_OK) {
         return err;
     }
@@ -238,6 +252,7 @@ static enum sg_err show_files(struct trial *t, struct last_file *last, char *why
                                       .credit = row.seal.totals.credit,
                                       .bytes = span_bytes(&bytes)};
             last->found(last->impl, &file);
+            t->sealed_count += row.seal.totals.entries;
         }
         bytes_release(&bytes);
         if (err != SG_OK) {
@@ -255,7 +270,7 @@ static enum sg_err count_left(struct trial *t, uint64_t *count)
 {
     struct duty_read r;
     struct counters_row counters;
-    enum sg_err err = duty_read_begin(&r, &t->kv, t->group);
+    enum sg_err err = duty_read_begin(&r, t->kv, t->group);
     if (err != SG_OK) {
         return err;
     }
@@ -289,17 +304,17 @@ static enum sg_err apply_job(struct trial *t, const struct sealing_job *j, char 
     do {
         err = apply_encoded(t, next, why, why_size);
     } while (err == SG_OK && sealing_next(&j->further, &at, &next));
-    return err;
+    return err == SG_OK ? commit(t) : err;
 }
 
 /* As the duty of a leader does it (duties/sealing.c), one step after the other. */
-static enum sg_err seal_all(struct trial *t, char *why, size_t why_size)
+static enum sg_err seal_all(struct trial *t, struct last_file *last, char *why, size_t why_size)
 {
     struct sealing_job job = {.walk = {.after = 0}};
     enum sg_err err = SG_OK;
     for (bool is_done = false; err == SG_OK && !is_done;) {
         job = (struct sealing_job){.group = t->group,
-                                   .kv = &t->kv,
+                                   .kv = t->kv,
                                    .level = LEVEL_MAX,
                                    .step_members = SEAL_STEP_MEMBERS,
                                    .now_ms = t->at_ms,
@@ -335,6 +350,7 @@ static enum sg_err seal_all(struct trial *t, char *why, size_t why_size)
         bytes_release(&job.command);
         bytes_release(&job.further);
         bytes_release(&job.built);
+        err = err == SG_OK ? show_files(t, last, why, why_size) : err;
     }
     return err;
 }
@@ -350,8 +366,8 @@ enum sg_err trial_close(struct trial *t, void (*found)(void *impl, const struct 
     c.close.scheduled_ms = t->is_manual ? 0 : t->at_ms;
     c.close.processing_day = c.close.window.day;
     enum sg_err err = apply(t, &c, why, why_size);
-    err = err == SG_OK ? seal_all(t, why, why_size) : err;
-    err = err == SG_OK ? show_files(t, &last, why, why_size) : err;
+    err = err == SG_OK ? commit(t) : err;
+    err = err == SG_OK ? seal_all(t, &last, why, why_size) : err;
     return err == SG_OK ? count_left(t, left_count) : err;
 }
 
@@ -360,7 +376,8 @@ enum sg_err trial_find(struct trial *t, struct span id, uint64_t *file, uint32_t
     struct duty_read r;
     struct arena a = ARENA_INIT;
     struct transfer_row row = {.file = 0};
-    enum sg_err err = duty_read_begin(&r, &t->kv, t->group);
+    enum sg_err err = ++t->finds_count % TRIAL_COMMIT_COMMANDS == 0 ? commit(t) : SG_OK;
+    err = err == SG_OK ? duty_read_begin(&r, t->kv, t->group) : err;
     if (err == SG_OK) {
         err = state_transfer_by_id(&r.rows, id, &a, &row);
         duty_read_end(&r);

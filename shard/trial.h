@@ -1,13 +1,19 @@
 /* The files that a leader would make of some transfers, without a cluster: the same state
- * machine and the same sealing, over a store in memory. One thread; blocks. */
+ * machine and the same sealing, over a store that is lent to it. One thread; blocks. */
 #ifndef SHARD_TRIAL_H
 #define SHARD_TRIAL_H
 
 #include "proto/settings.h"
 #include "proto/transfer.h"
 #include "shard/ach/zone.h"
+#include "storage/kv.h"
 
 struct trial_options {
+    struct kv *kv; /* Empty; borrowed until trial_free(). */
+    /* Called now and then, when no transaction is open: the store may be closed and opened again. sealed_count: payments
+     * that are in files by now. An error ends the trial. */
+    enum sg_err (*pause)(void *impl, uint64_t sealed_count);
+    void *impl;
     struct aba routing_number;
     struct span settings;    /* settings_encode(); borrowed for the call. */
     const struct zone *zone; /* Of the shard; borrowed until trial_free(). */
@@ -24,7 +30,8 @@ struct trial;
 MUST_USE enum sg_err trial_new(const struct trial_options *o, struct trial **out, char *why, size_t why_size);
 void trial_free(struct trial *t);
 
-/* As a submission. SG_INVALID, SG_CONFLICT (another one had its id): why. */
+/* As a submission. SG_EXISTS: the same one came before, and goes once. SG_INVALID, SG_CONFLICT (another one had its id): why.
+ * Any other error is the store's, and ends the trial. */
 MUST_USE enum sg_err trial_submit(struct trial *t, const struct transfer *transfer, char *why,
                                   size_t why_size);
 

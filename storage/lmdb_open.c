@@ -41,7 +41,9 @@ void lmdb_store_close(void *impl)
     lmdb_trap_unwatch(&s->place);
     lmdb_readers_free(s->readers);
     mdb_env_close(s->env);
-    lmdb_lock_release(s->lock);
+    if (s->lock != NULL) {
+        lmdb_lock_release(s->lock);
+    }
     store_free(s);
 }
 
@@ -102,7 +104,7 @@ static enum sg_err prepare_dir(const struct lmdb_options *options, struct why wh
     return st.st_size > 0 ? SG_OK : explain(why, options->dir, DATA_NAME, "empty", SG_NOTFOUND);
 }
 
-static int open_env(struct lmdb_store *s, const struct lmdb_options *options)
+static int open_env(struct lmdb_store *s, const struct lmdb_options *options, unsigned more_flags)
 {
     size_t map_size = options->map_size_bytes != 0 ? options->map_size_bytes : STORE_MAP_SIZE_BYTES;
     int rc = mdb_env_set_userctx(s->env, s);
@@ -110,7 +112,7 @@ static int open_env(struct lmdb_store *s, const struct lmdb_options *options)
     rc = rc != 0 ? rc : mdb_env_set_maxreaders(s->env, STORE_READERS_MAX);
     rc = rc != 0 ? rc : mdb_env_set_maxdbs(s->env, KV_TABLES);
     rc = rc != 0 ? rc : mdb_env_set_mapsize(s->env, map_size);
-    unsigned flags = MDB_NOTLS | (options->read_only ? (unsigned)MDB_RDONLY : 0);
+    unsigned flags = MDB_NOTLS | more_flags | (options->read_only ? (unsigned)MDB_RDONLY : 0);
     lmdb_trap_begin(&s->place, "open", KV_TABLES, SPAN_NONE);
     rc = rc != 0 ? rc : mdb_env_open(s->env, options->dir, flags, 0600);
     lmdb_trap_end();
@@ -250,7 +252,7 @@ enum sg_err lmdb_kv_open(const struct lmdb_options *options, struct kv *out, cha
         err = explain_mdb(why, s->dir, rc);
         goto err_after_lock;
     }
-    rc = open_env(s, options);
+    rc = open_env(s, options, 0);
     rc = rc != 0 ? rc : note_place(s);
     if (rc == 0 && !options->read_only) {
         rc = make_writable(s);
@@ -280,6 +282,28 @@ err_after_new:
     store_free(s);
     CHECK(err != SG_OK);
     return err;
+}
+
+enum sg_err lmdb_kv_open_scratch(int fd, struct kv *out, char *why_text, size_t why_size)
+{
+    struct why why = {why_text, why_size};
+    char path[32];
+    struct stat st = {.st_ino = 0};
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    const struct lmdb_options options = {.dir = path, .name = "scratch"};
+    struct lmdb_store *s = store_new(&options);
+    int rc = fstat(fd, &st) == 0 ? mdb_env_create(&s->env) : errno;
+    rc = rc != 0 ? rc : open_env(s, &options, MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC);
+    s->data_path = mem_strdup(path);
+    s->device = st.st_dev;
+    s->inode = st.st_ino;
+    enum sg_err err = rc == 0 ? open_tables(s, false, path, why) : explain_mdb(why, path, rc);
+    if (err != SG_OK) {
+        lmdb_store_close(s);
+        return SG_IO;
+    }
+    *out = (struct kv){.ops = &lmdb_store_ops, .impl = s, .name = s->name};
+    return SG_OK;
 }
 
 /* --- Compacting ------------------------------------------------------------------------------------ */

@@ -267,24 +267,26 @@
 #define METRICS_LAG_ENTRIES 10000 /* A replica that lacks more lags; docs/alerts/alerts.yaml has the same. */
 /* Of an answer: above it the rest of them have none. */
 #define METRICS_SIZE_MAX_BYTES (REPLY_SIZE_MAX_BYTES - (64u << 10))
-#define HTTP_PARTS_MAX 8                   /* Of a path, between slashes. */
-#define ACH_FINDINGS_MAX 1000              /* That the tool shows of one file. */
-#define ACH_TOOL_FILE_MAX_BYTES (1u << 30) /* That the tool reads as a whole. */
-#define COMMAND_WORDS_MAX 1024             /* On the command line of the tool: files, as shells name them. */
-#define INPUT_SIZE_MAX_BYTES (512u << 20)  /* Of transfers given to the tool at once. */
-#define INTAKE_LOOK_MS 2000                /* A node looks into its intake directory this often. */
-#define INTAKE_SETTLE_S 30                 /* A wrong file that was written since may not be complete yet. */
-#define INTAKE_REQUEST_MS 30000            /* Then it is tried again later. */
-#define INTAKE_READ_BYTES (256u << 10)     /* At once. */
-#define INTAKE_SIZE_MAX_BYTES (32u << 20)  /* Of a file there: about nine times that in memory. */
-#define INTAKE_STUCK_MS 60000              /* The next look while a file can't be moved away. */
-#define INTAKE_SAME_NAME_MAX 1000000       /* Files of one name in done_dir or failed_dir. */
-#define SUBMIT_SHARDS_INFLIGHT_MAX 8       /* Shards that the tool submits to at once. */
-#define CLI_QUESTIONS_INFLIGHT_MAX 64      /* Shards that the tool asks at once. */
-#define CLI_HASHES_INFLIGHT_MAX 8          /* Of these with `hash`: each has connections of its own. */
-#define OFFLINE_LOOKS_MAX 8                /* At a journal beside a node that may use it again meanwhile. */
-#define OFFLINE_CPU_MAX_S 300              /* Of a reader of damaged files, which might run in circles. */
-#define FILE_PART_BYTES (4u << 20)         /* Of a file, in one answer. */
+#define HTTP_PARTS_MAX 8                  /* Of a path, between slashes. */
+#define ACH_FINDINGS_MAX 1000             /* That the tool shows of one file. */
+#define TRIAL_COMMIT_COMMANDS 2048        /* Of `ach build`: their pages are in memory together. */
+#define DIFF_PART_BYTES (16u << 20)       /* Of two files, whose entries `ach diff` compares at once, */
+#define DIFF_PARTS_MAX 512                /* in so many parts at most. */
+#define COMMAND_WORDS_MAX 1024            /* On the command line of the tool: files, as shells name them. */
+#define INPUT_SIZE_MAX_BYTES (512u << 20) /* Of transfers given to the tool at once. */
+#define INTAKE_LOOK_MS 2000               /* A node looks into its intake directory this often. */
+#define INTAKE_SETTLE_S 30                /* A wrong file that was written since may not be complete yet. */
+#define INTAKE_REQUEST_MS 30000           /* Then it is tried again later. */
+#define INTAKE_READ_BYTES (256u << 10)    /* At once. */
+#define INTAKE_SIZE_MAX_BYTES (32u << 20) /* Of a file there: about nine times that in memory. */
+#define INTAKE_STUCK_MS 60000             /* The next look while a file can't be moved away. */
+#define INTAKE_SAME_NAME_MAX 1000000      /* Files of one name in done_dir or failed_dir. */
+#define SUBMIT_SHARDS_INFLIGHT_MAX 8      /* Shards that the tool submits to at once. */
+#define CLI_QUESTIONS_INFLIGHT_MAX 64     /* Shards that the tool asks at once. */
+#define CLI_HASHES_INFLIGHT_MAX 8         /* Of these with `hash`: each has connections of its own. */
+#define OFFLINE_LOOKS_MAX 8               /* At a journal beside a node that may use it again meanwhile. */
+#define OFFLINE_CPU_MAX_S 300             /* Of a reader of damaged files, which might run in circles. */
+#define FILE_PART_BYTES (4u << 20)        /* Of a file, in one answer. */
 #define LIST_ROWS_DEFAULT 1000
 #define LIST_ROWS_MAX 10000
 #define DIFFERENCES_SIZE_SOFT_BYTES \
@@ -421,9 +423,10 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define REFUSE_AFTER_MAX 32                 /* Codes of returns that shut an account. */
 #define EXPOSURES_MAX 16                    /* Limits of a shard, */
 #define EXPOSURE_DAYS_MAX 31                /* over so many days. */
-#define HOLDS_MAX 16                        /* Of a shard and its windows, at once, */
+#define HOLDS_MAX 16                        /* Of a shard, its windows and its files, at once, */
 #define HOLD_DEFAULT_MS (4ll * 3600 * 1000) /* for so long unless people say, */
 #define HOLD_MAX_MS (31ll * 86400 * 1000)   /* and at most. */
+#define HOLDS_ENDED_MAX 200                 /* Payments that one command lets go when their time is over. */
 #define STEERING_DEFAULT_MS HOLD_DEFAULT_MS /* The same of drains, pins and the pause. */
 #define STEERING_MAX_MS HOLD_MAX_MS
 #define RETURN_GAP_MAX_MS \

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "proto/base/hash.h"
+#include "proto/base/limits.h"
+#include "proto/base/mem.h"
 
 /* Reading one file, either counting what is in it or filling the tree. */
 struct parser {
@@ -407,4 +409,98 @@ enum sg_err ach_parse_batches(struct span file, struct arena *a, struct ach_pars
                               size_t why_size)
 {
     return parse(file, true, a, out, why, why_size);
+}
+
+/* --- Entry by entry ---------------------------------------------------------------------------- */
+
+/* The parser of whole files, with room for one batch and one entry: each takes the place of the one before. */
+struct ach_walk {
+    struct span (*more)(void *impl);
+    void *impl;
+    struct parser parser;
+    bool has_record; /* Read, and not taken yet: it has ended the entry before it. */
+    struct ach_parsed file;
+    struct ach_parsed_batch batch;
+    struct ach_parsed_entry entry;
+    struct arena of_file, of_batch, of_entry;
+    struct ach_parsed_addenda addenda[TRANSFER_ADDENDA_MAX];
+};
+
+struct ach_walk *ach_walk_new(struct span (*more)(void *impl), void *impl)
+{
+    struct ach_walk *w = mem_zalloc(1, sizeof *w);
+    w->more = more;
+    w->impl = impl;
+    w->file.batches = &w->batch;
+    w->of_file = w->of_batch = w->of_entry = ARENA_INIT;
+    w->parser = (struct parser){.out = &w->file, .entries = &w->entry, .addenda = w->addenda};
+    ach_reader_init(&w->parser.reader, SPAN_NONE);
+    return w;
+}
+
+void ach_walk_free(struct ach_walk *w)
+{
+    arena_release(&w->of_file);
+    arena_release(&w->of_batch);
+    arena_release(&w->of_entry);
+    mem_free(w);
+}
+
+const struct ach_parsed *ach_walk_file(const struct ach_walk *w)
+{
+    return &w->file;
+}
+
+/* Behind the file control the reader looks at all that it has, and says that the file is over: that counts only when no
+ * more comes. */
+static enum sg_err walk_read(struct ach_walk *w)
+{
+    struct parser *p = &w->parser;
+    for (;;) {
+        p->reader.rest = p->reader.rest.n > 0 ? p->reader.rest : w->more(w->impl);
+        bool is_end = p->reader.rest.n == 0;
+        enum sg_err err = ach_reader_next(&p->reader, &p->record, p->why, p->why_size);
+        if (err != SG_NOTFOUND || is_end) {
+            return err;
+        }
+    }
+}
+
+static enum sg_err walk_take(struct ach_walk *w)
+{
+    struct parser *p = &w->parser;
+    uint8_t type = p->record.text[0];
+    if (type == '7' && p->entry != NULL && p->addenda_count == TRANSFER_ADDENDA_MAX) {
+        return fail(p, "an entry has more addenda records than their numbers can count");
+    }
+    p->arena = type == '5' ? &w->of_batch : type == '6' || type == '7' ? &w->of_entry : &w->of_file;
+    if (type == '5' || type == '6') {
+        arena_reset(p->arena);
+        w->file.batches_count = p->entries_count = p->addenda_count = 0;
+    }
+    return take_record(p);
+}
+
+enum sg_err ach_walk_next(struct ach_walk *w, const struct ach_parsed_batch **batch,
+                          const struct ach_parsed_entry **entry, char *why, size_t why_size)
+{
+    struct parser *p = &w->parser;
+    bool has_entry = false;
+    p->why = why;
+    p->why_size = why_size;
+    *batch = &w->batch;
+    for (;;) {
+        enum sg_err err = w->has_record ? SG_OK : walk_read(w);
+        w->has_record = err == SG_OK && has_entry && p->record.text[0] != '7';
+        if (w->has_record) {
+            *entry = &w->entry;
+            return SG_OK;
+        }
+        err = err == SG_OK ? walk_take(w) : err;
+        if (err != SG_OK || p->record.kind == ACH_BATCH_CONTROL) {
+            *entry = NULL;
+            return err;
+        }
+        has_entry = has_entry || p->record.text[0] == '6';
+    }
 }

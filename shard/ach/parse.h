@@ -115,4 +115,22 @@ MUST_USE enum sg_err ach_parse(struct span file, struct arena *a, struct ach_par
 MUST_USE enum sg_err ach_parse_batches(struct span file, struct arena *a, struct ach_parsed *out, char *why,
                                        size_t why_size);
 
+/* --- A file of any size, entry by entry -------------------------------------------------------- */
+
+/* Judges as ach_parse() does, and keeps in memory one entry with its addenda. */
+struct ach_walk;
+
+/* more() gives the next whole lines of the file, or one record without a line end; nothing: the file is over. What it
+ * gives is valid until it is called again. Lines are not in base64. */
+struct ach_walk *ach_walk_new(struct span (*more)(void *impl), void *impl);
+void ach_walk_free(struct ach_walk *w);
+
+/* SG_OK: *entry is the next one, of *batch; or *entry is NULL, and *batch has ended: its counts and controls stand in it
+ * now, its entries never. Both are valid until the next call. SG_NOTFOUND: the file is over. SG_INVALID: why, as above;
+ * the walk cannot go on. */
+MUST_USE enum sg_err ach_walk_next(struct ach_walk *w, const struct ach_parsed_batch **batch,
+                                   const struct ach_parsed_entry **entry, char *why, size_t why_size);
+/* Header and control as far as they were read, without batches; valid as long as the walk. */
+const struct ach_parsed *ach_walk_file(const struct ach_walk *w);
+
 #endif

@@ -1,7 +1,9 @@
-/* ach build: the files that a leader would make, without a cluster. The configuration goes
- * through a catalog, the payments through a shard's state machine, both in memory. */
+/* ach build: the files that a leader would make, without a cluster. The configuration goes through a catalog in memory, the
+ * payments through a shard's state machine over a scratch store. Outcomes and files wait in scratch files, so that memory holds
+ * one file at most, however many payments there are. */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -9,28 +11,44 @@
 #include <unistd.h>
 
 #include "shard/trial.h"
+#include "storage/lmdb_kv.h"
 #include "supervisor/base/zoneinfo.h"
-#include "supervisor/input/transfer_json.h"
+#include "supervisor/cli/interrupt.h"
 #include "supervisor/cli/paper.h"
+#include "supervisor/cli/progress.h"
+#include "supervisor/cli/scratch.h"
 #include "supervisor/cli/verbs.h"
+#include "supervisor/input/json_split.h"
+#include "supervisor/input/transfer_json.h"
+#include "supervisor/verbs/json.h"
 #include "supervisor/verbs/view.h"
 
 #define WHY_SIZE 640
 #define MS_A_SECOND 1000
+#define COPY_BYTES (64u << 10)
 
-/* Kept until all are made: they are written together or not at all. */
-struct built {
-    struct built *next;
-    const char *name;
-    struct bytes bytes;
+/* ACCEPTED becomes IN_FILE or LATER when the files are made. */
+enum fate { FATE_ACCEPTED, FATE_IN_FILE, FATE_REFUSED, FATE_LATER, FATE_OTHER_SHARD, FATE_FOLDED, FATES };
+static const char *const fate_names[FATES] = {"", "in_file", "refused", "later", "other_shard", "folded"};
+
+/* Of one payment, in a scratch file; its id and the reason follow. */
+struct noted {
+    uint64_t line, fate, id_size, reason_size;
 };
 
 struct building {
     struct cli *cli;
     int dir; /* --out, open; -1: nothing is written. */
-    struct built *built, **end;
-    json_t *files, *refused, *transfers;
-    enum cli_exit status;
+    struct trial *trial;
+    FILE *store, *notes;
+    FILE *built; /* Files are written together or not at all: they wait here. */
+    struct kv kv;
+    bool is_open; /* kv is. */
+    json_t *files;
+    uint64_t counts[FATES];
+    json_t *first[FATES]; /* The id of the first with this fate. */
+    uint64_t sealed_count;
+    struct bytes text; /* Behind the note that was read last. */
 };
 
 /* --- The configuration, as a catalog makes settings of it --------------------------------------- */
@@ -59,107 +77,188 @@ static enum cli_exit configure(struct cli *c, struct aba shard, struct bytes *se
     return status;
 }
 
+/* --- The store ---------------------------------------------------------------------------------------- */
+
+/* A store's pages count as this program's memory for as long as it is open: so it is opened anew now and then. */
+static enum sg_err open_store(void *impl, uint64_t sealed_count)
+{
+    struct building *b = impl;
+    char why[WHY_SIZE];
+    if (b->is_open) {
+        kv_close(&b->kv);
+    }
+    b->is_open = lmdb_kv_open_scratch(fileno(b->store), &b->kv, why, sizeof why) == SG_OK;
+    progress_add(sealed_count - b->sealed_count);
+    b->sealed_count = sealed_count;
+    return b->is_open ? SG_OK : SG_IO;
+}
+
+static enum cli_exit fail_trial(const struct building *b, enum sg_err err, const char *why)
+{
+    progress_end();
+    return err == SG_IO ? scratch_fail(b->cli, "the payments can't be stored")
+                        : cli_fail(b->cli, CLI_FAILED, "%s", why);
+}
+
 /* --- The payments ------------------------------------------------------------------------------------- */
 
-/* outcome NULL: it is accepted, and settle() says more. */
-static void note(struct building *b, const struct transfer_item *item, const char *outcome)
+static void note(struct building *b, const struct transfer_item *item, enum fate fate, struct span reason)
 {
-    json_t *row = json_pack("{s:o,s:I,s:s?}", "id", view_text(item->transfer.id), "line",
-                            (json_int_t)item->line, "outcome", outcome);
-    CHECK(row != NULL && json_array_append_new(b->transfers, row) == 0);
-}
-
-static void refuse(struct building *b, const struct transfer_item *item, struct span reason)
-{
-    json_t *row = json_pack("{s:o,s:I,s:o}", "id", view_text(item->transfer.id), "line",
-                            (json_int_t)item->line, "reason", view_text(reason));
-    CHECK(row != NULL && json_array_append_new(b->refused, row) == 0);
-    note(b, item, "refused");
-    b->status = CLI_FAILED;
-}
-
-/* When the files are made: where each accepted payment is. */
-static enum cli_exit settle(struct building *b, struct trial *t)
-{
-    size_t i;
-    json_t *row;
-    json_array_foreach(b->transfers, i, row)
-    {
-        uint64_t file = 0;
-        uint32_t trace = 0;
-        const char *id = json_string_value(json_object_get(row, "id"));
-        if (!json_is_null(json_object_get(row, "outcome"))) {
-            continue;
-        }
-        enum sg_err err = trial_find(t, span_str(id), &file, &trace);
-        if (err != SG_OK) {
-            return cli_fail(b->cli, CLI_FAILED, "%s: %s", id, sg_err_text(err));
-        }
-        view_add(row, "outcome", json_string(file != 0 ? "in_file" : "later"));
-        if (file != 0) {
-            view_add(row, "file", json_incref(json_object_get(json_array_get(b->files, file - 1), "name")));
-            view_add(row, "trace", json_sprintf("%07u", (unsigned)trace));
-        }
+    const struct noted n = {item->line, fate, item->transfer.id.n, reason.n};
+    bytes_clear(&b->text);
+    bytes_append(&b->text, &n, sizeof n);
+    bytes_append_span(&b->text, item->transfer.id);
+    bytes_append_span(&b->text, reason);
+    (void)fwrite(b->text.p, 1, b->text.n, b->notes); /* scratch_rewind() looks. */
+    if (b->counts[fate]++ == 0) {
+        b->first[fate] = view_text(item->transfer.id);
     }
+}
+
+static enum cli_exit submit_one(struct building *b, const struct transfer_item *item, struct aba shard)
+{
+    char why[WHY_SIZE] = "";
+    if (item->reason.n > 0 || item->transfer.routing_number.n != shard.n) {
+        note(b, item, item->reason.n > 0 ? FATE_REFUSED : FATE_OTHER_SHARD, item->reason);
+        return CLI_DONE;
+    }
+    enum sg_err err = trial_submit(b->trial, &item->transfer, why, sizeof why);
+    if (err == SG_IO || err == SG_CORRUPT) {
+        return fail_trial(b, err, why);
+    }
+    enum fate fate = err == SG_OK ? FATE_ACCEPTED : err == SG_EXISTS ? FATE_FOLDED : FATE_REFUSED;
+    note(b, item, fate, fate == FATE_REFUSED ? span_str(why) : SPAN_NONE);
     return CLI_DONE;
 }
 
-static enum cli_exit submit_all(struct building *b, struct trial *t, const char *path, struct aba shard)
+static enum cli_exit submit_all(struct building *b, const char *path, struct aba shard)
 {
-    const struct transfer_usual usual = {.routing_number = shard};
-    struct cli *c = b->cli;
-    struct bytes text = BYTES_NONE;
-    struct transfer_list list;
+    struct arena a = ARENA_INIT;
+    struct input in;
+    struct json_split split;
+    struct transfer_item item;
+    size_t done = 0;
     char why[WHY_SIZE];
-    enum cli_exit status = cli_read(c, path, INPUT_SIZE_MAX_BYTES, &text);
-    if (status == CLI_DONE &&
-        transfer_json_parse(span_bytes(&text), &usual, &c->arena, &list, why, sizeof why) != SG_OK) {
-        status = cli_fail(c, CLI_FAILED, "%s: %s", path, why);
-    } else if (status == CLI_DONE) {
-        for (size_t i = 0; i < list.count; i++) {
-            const struct transfer_item *item = &list.items[i];
-            if (item->reason.n > 0) {
-                refuse(b, item, item->reason);
-            } else if (item->transfer.routing_number.n != shard.n) {
-                note(b, item, "other_shard");
-            } else if (trial_submit(t, &item->transfer, why, sizeof why) != SG_OK) {
-                refuse(b, item, span_str(why));
-            } else {
-                note(b, item, NULL);
-            }
-        }
-        transfer_list_release(&list);
+    enum cli_exit status = input_open(b->cli, path, &in);
+    if (status == CLI_DONE && transfer_json_begin(in.all, &split, why, sizeof why) != SG_OK) {
+        status = cli_fail(b->cli, CLI_FAILED, "%s: %s", in.name, why);
     }
-    bytes_release(&text);
+    progress_begin(PROGRESS_BYTES, in.all.n);
+    while (status == CLI_DONE && transfer_json_next(&split, shard, &a, &item)) {
+        status = submit_one(b, &item, shard);
+        arena_reset(&a);
+        input_passed(&in, split.at);
+        progress_add(split.at - done);
+        done = split.at;
+    }
+    progress_end();
+    arena_release(&a);
+    input_close(&in);
     return status;
+}
+
+/* The next note, with its texts in b->text. false: there is none, and the next call begins anew; or, with *status, why was said. */
+static bool read_note(struct building *b, struct noted *n, enum cli_exit *status)
+{
+    bytes_clear(&b->text);
+    if (fread(n, sizeof *n, 1, b->notes) == 1) {
+        size_t size = (size_t)(n->id_size + n->reason_size);
+        if (fread(bytes_extend(&b->text, size + 1), 1, size, b->notes) == size) {
+            return true;
+        }
+    }
+    *status = scratch_rewind(b->cli, b->notes);
+    return false;
+}
+
+static json_t *note_json(const struct building *b, const struct noted *n)
+{
+    json_t *row = json_pack("{s:o,s:I}", "id", view_text(span_of(b->text.p, (size_t)n->id_size)), "line",
+                            (json_int_t)n->line);
+    CHECK(row != NULL);
+    return row;
+}
+
+static json_t *next_refused(void *impl, enum cli_exit *status)
+{
+    struct building *b = impl;
+    struct noted n;
+    while (b->counts[FATE_REFUSED] > 0 && read_note(b, &n, status)) {
+        if (n.fate == FATE_REFUSED) {
+            json_t *row = note_json(b, &n);
+            view_add(row, "reason", view_text(span_of(b->text.p + n.id_size, (size_t)n.reason_size)));
+            return row;
+        }
+    }
+    return NULL;
+}
+
+/* When the files are made: where each payment is. */
+static json_t *next_outcome(void *impl, enum cli_exit *status)
+{
+    struct building *b = impl;
+    struct noted n;
+    uint64_t file = 0;
+    uint32_t trace = 0;
+    if (!read_note(b, &n, status)) {
+        return NULL;
+    }
+    enum sg_err err = n.fate != FATE_ACCEPTED
+                          ? SG_OK
+                          : trial_find(b->trial, span_of(b->text.p, (size_t)n.id_size), &file, &trace);
+    if (err != SG_OK) {
+        *status = fail_trial(b, err, sg_err_text(err));
+        return NULL;
+    }
+    json_t *row = note_json(b, &n);
+    view_add(row, "outcome",
+             json_string(fate_names[n.fate != FATE_ACCEPTED ? n.fate
+                                    : file != 0             ? FATE_IN_FILE
+                                                            : FATE_LATER]));
+    if (file != 0) {
+        view_add(row, "file", json_incref(json_object_get(json_array_get(b->files, file - 1), "name")));
+        view_add(row, "trace", json_sprintf("%07u", (unsigned)trace));
+    }
+    return row;
+}
+
+static enum cli_exit find_first_later(struct building *b)
+{
+    enum cli_exit status = CLI_DONE;
+    json_t *row;
+    while (b->counts[FATE_LATER] > 0 && b->first[FATE_LATER] == NULL &&
+           (row = next_outcome(b, &status)) != NULL) {
+        if (strcmp(json_string_value(json_object_get(row, "outcome")), fate_names[FATE_LATER]) == 0) {
+            b->first[FATE_LATER] = json_incref(json_object_get(row, "id"));
+        }
+        json_decref(row);
+    }
+    return status == CLI_DONE ? scratch_rewind(b->cli, b->notes) : status;
 }
 
 /* --- The files -------------------------------------------------------------------------------------------- */
 
-static void keep_file(struct building *b, const struct trial_file *f)
+static const char *name_of(const json_t *file)
 {
-    struct built *one = arena_alloc(&b->cli->arena, sizeof *one);
-    one->name = arena_cstr(&b->cli->arena, span_str(f->name));
-    bytes_append_span(&one->bytes, f->bytes);
-    *b->end = one;
-    b->end = &one->next;
+    return json_string_value(json_object_get(file, "name"));
 }
 
-static enum cli_exit write_file(const struct building *b, const struct built *f)
+/* The next bytes that wait are this file's. */
+static enum cli_exit write_file(const struct building *b, const json_t *file)
 {
-    const char *out = b->cli->args.option[OPTION_OUT];
-    int fd = openat(b->dir, f->name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    size_t at = 0;
-    while (fd >= 0 && at < f->bytes.n) {
-        ssize_t n = write(fd, f->bytes.p + at, f->bytes.n - at);
-        if (n < 0 && errno != EINTR) {
-            break;
-        }
-        at += n > 0 ? (size_t)n : 0;
+    uint8_t data[COPY_BYTES];
+    size_t left = (size_t)json_integer_value(json_object_get(file, "size_bytes"));
+    int fd = openat(b->dir, name_of(file), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    FILE *out = fd < 0 ? NULL : fdopen(fd, "wb");
+    bool is_good = out != NULL;
+    while (is_good && left > 0) {
+        size_t n = left < sizeof data ? left : sizeof data;
+        is_good = fread(data, 1, n, b->built) == n && fwrite(data, 1, n, out) == n;
+        left -= n;
     }
-    if (fd < 0 || at < f->bytes.n || close(fd) != 0) {
-        return cli_fail(b->cli, CLI_FAILED, "%s/%s: %s: what is there is not all of it", out, f->name,
-                        strerror(errno));
+    if ((out != NULL && fclose(out) != 0) || !is_good) {
+        return cli_fail(b->cli, CLI_FAILED, "%s/%s: %s: what is there is not all of it",
+                        b->cli->args.option[OPTION_OUT], name_of(file), strerror(errno));
     }
     return CLI_DONE;
 }
@@ -167,20 +266,31 @@ static enum cli_exit write_file(const struct building *b, const struct built *f)
 /* A file of an earlier run is somebody's: perhaps what the bank has tested. */
 static enum cli_exit write_all(const struct building *b)
 {
-    const char *out = b->cli->args.option[OPTION_OUT];
-    enum cli_exit status = CLI_DONE;
-    for (const struct built *f = b->built; f != NULL; f = f->next) {
-        if (faccessat(b->dir, f->name, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
+    for (size_t i = 0; i < json_array_size(b->files); i++) {
+        const char *name = name_of(json_array_get(b->files, i));
+        if (faccessat(b->dir, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
             return cli_fail(b->cli, CLI_FAILED,
                             "%s/%s is there already, so nothing was written: move it away, or name another "
                             "directory with --out",
-                            out, f->name);
+                            b->cli->args.option[OPTION_OUT], name);
         }
     }
-    for (const struct built *f = b->built; f != NULL && status == CLI_DONE; f = f->next) {
-        status = write_file(b, f);
+    enum cli_exit status = scratch_rewind(b->cli, b->built);
+    for (size_t i = 0; i < json_array_size(b->files) && status == CLI_DONE; i++) {
+        status = write_file(b, json_array_get(b->files, i));
     }
     return status;
+}
+
+/* Without --out the files are the output, when all of them are made. */
+static enum cli_exit print_all(const struct building *b)
+{
+    uint8_t data[COPY_BYTES];
+    enum cli_exit status = scratch_rewind(b->cli, b->built);
+    for (size_t n; status == CLI_DONE && (n = fread(data, 1, sizeof data, b->built)) > 0;) {
+        cli_write(span_of(data, n));
+    }
+    return status == CLI_DONE ? scratch_rewind(b->cli, b->built) : status; /* For an error of reading. */
 }
 
 static void found(void *impl, const struct trial_file *f)
@@ -193,11 +303,7 @@ static void found(void *impl, const struct trial_file *f)
     if (f->stream.n > 0) {
         CHECK(json_object_set_new(row, "stream", table_json(f->stream)) == 0);
     }
-    if (b->dir >= 0) {
-        keep_file(b, f);
-    } else if (b->cli->args.output == OUTPUT_TEXT) {
-        cli_write(f->bytes);
-    }
+    (void)fwrite(f->bytes.p, 1, f->bytes.n, b->built); /* scratch_rewind() looks. */
 }
 
 /* "2026-11-30T14:00" in the zone; nothing: now. */
@@ -221,55 +327,81 @@ static bool time_of(const char *text, const struct zone *zone, int64_t *out_ms)
     return true;
 }
 
-/* How many have this outcome, and the first of them, as a row of list. */
-static size_t sum_up(const struct building *b, const char *outcome, json_t *list)
-{
-    size_t i;
-    size_t count = 0;
-    json_t *row;
-    json_t *first = NULL;
-    json_array_foreach(b->transfers, i, row)
-    {
-        if (strcmp(json_string_value(json_object_get(row, "outcome")), outcome) == 0 && count++ == 0) {
-            first = json_object_get(row, "id");
-        }
-    }
-    if (count > 0) {
-        row = json_pack("{s:s,s:I,s:O}", "outcome", outcome, "count", (json_int_t)count, "first", first);
-        CHECK(row != NULL && json_array_append_new(list, row) == 0);
-    }
-    return count;
-}
-
-static void show(const struct building *b, uint64_t left)
+static enum cli_exit show(struct building *b)
 {
     struct cli *c = b->cli;
+    const struct long_list lists[] = {{"refused", next_refused, b}, {"transfers", next_outcome, b}};
+    bool are_files_shown = b->dir < 0 && c->args.output == OUTPUT_TEXT;
+    uint64_t lacking = b->counts[FATE_REFUSED] + b->counts[FATE_LATER] + b->counts[FATE_OTHER_SHARD];
+    enum cli_exit status = scratch_rewind(c, b->notes);
+    status = status == CLI_DONE ? find_first_later(b) : status;
+    status = status != CLI_DONE ? status
+             : b->dir >= 0      ? write_all(b)
+             : are_files_shown  ? print_all(b)
+                                : CLI_DONE;
+    if (status != CLI_DONE) {
+        return status;
+    }
     json_t *left_out = json_array();
-    size_t count = json_array_size(b->refused) + sum_up(b, "later", left_out);
-    count += sum_up(b, "other_shard", left_out);
-    json_t *document =
-        json_pack("{s:i,s:O,s:O,s:I,s:o,s:O}", "v", 1, "files", b->files, "refused", b->refused,
-                  "left_for_another_day", (json_int_t)left, "left_out", left_out, "transfers", b->transfers);
+    for (enum fate f = FATE_LATER; f < FATES; f++) {
+        if (b->counts[f] > 0) {
+            view_append(left_out, json_pack("{s:s,s:I,s:O}", "outcome", fate_names[f], "count",
+                                            (json_int_t)b->counts[f], "first", b->first[f]));
+        }
+    }
+    json_t *document = json_pack("{s:i,s:O,s:I,s:o}", "v", 1, "files", b->files, "left_for_another_day",
+                                 (json_int_t)b->counts[FATE_LATER], "left_out", left_out);
     CHECK(document != NULL);
-    if (b->dir >= 0 || c->args.output != OUTPUT_TEXT) {
-        cli_show(c, document);
-    } else if (count > 0) {
-        (void)cli_fail(c, b->status, "%zu payments are in no file: --out DIR or -o json tells why", count);
+    if (!are_files_shown) {
+        status = cli_show_long(c, document, lists, sizeof lists / sizeof lists[0]);
+    }
+    /* These two outputs have no place for it. */
+    if ((are_files_shown || c->args.output == OUTPUT_JSONL) && lacking + b->counts[FATE_FOLDED] > 0) {
+        (void)fprintf(stderr,
+                      "%" PRIu64 " payments are in no file, %" PRIu64 " came twice: -o json tells which\n",
+                      lacking, b->counts[FATE_FOLDED]);
     }
     json_decref(document);
+    return b->counts[FATE_REFUSED] > 0 ? CLI_FAILED : status;
+}
+
+static enum cli_exit run_trial(struct building *b, const struct trial_options *o)
+{
+    struct cli *c = b->cli;
+    char why[WHY_SIZE] = "";
+    if ((b->store = scratch_open(c)) == NULL || (b->notes = scratch_open(c)) == NULL ||
+        (b->built = scratch_open(c)) == NULL) {
+        return CLI_FAILED;
+    }
+    enum sg_err err = open_store(b, 0);
+    err = err == SG_OK ? trial_new(o, &b->trial, why, sizeof why) : err;
+    if (err != SG_OK) {
+        return fail_trial(b, err, why);
+    }
+    enum cli_exit status = submit_all(b, c->args.words[0], o->routing_number);
+    if (status == CLI_DONE) {
+        progress_begin(PROGRESS_PAYMENTS, b->counts[FATE_ACCEPTED]);
+        err = trial_close(b->trial, found, b, &b->counts[FATE_LATER], why, sizeof why);
+        progress_end();
+        status = err == SG_OK ? show(b) : fail_trial(b, err, why);
+    }
+    trial_free(b->trial);
+    return status;
 }
 
 static enum cli_exit build(struct building *b, struct aba shard, struct span settings,
                            const struct zone *zone)
 {
     struct cli *c = b->cli;
-    struct trial_options o = {
-        .routing_number = shard, .settings = settings, .zone = zone, .window = c->args.option[OPTION_WINDOW]};
+    struct trial_options o = {.kv = &b->kv,
+                              .pause = open_store,
+                              .impl = b,
+                              .routing_number = shard,
+                              .settings = settings,
+                              .zone = zone,
+                              .window = c->args.option[OPTION_WINDOW]};
     const char *files = c->args.option[OPTION_FILES_TODAY];
-    struct trial *t;
     uint64_t count = 0;
-    uint64_t left = 0;
-    char why[WHY_SIZE] = "";
     if (!time_of(c->args.option[OPTION_AT], zone, &o.at_ms)) {
         return cli_fail(c, CLI_USAGE, "--at wants a time like 2026-11-30T14:00");
     }
@@ -282,29 +414,33 @@ static enum cli_exit build(struct building *b, struct aba shard, struct span set
         return cli_fail(c, CLI_USAGE, "--trace wants the first trace number: 15 digits, or its last seven");
     }
     o.first_trace = trace != NULL ? (uint32_t)(count % (TRACE_SEQUENCE_MAX + 1)) : 0;
-    if (trial_new(&o, &t, why, sizeof why) != SG_OK) {
-        return cli_fail(c, CLI_FAILED, "%s", why);
+    return run_trial(b, &o);
+}
+
+static void building_release(struct building *b)
+{
+    FILE *const scratch[] = {b->store, b->notes, b->built};
+    if (b->is_open) {
+        kv_close(&b->kv);
     }
-    enum cli_exit status = submit_all(b, t, c->args.words[0], shard);
-    if (status == CLI_DONE && trial_close(t, found, b, &left, why, sizeof why) != SG_OK) {
-        status = cli_fail(c, CLI_FAILED, "%s", why);
+    for (size_t i = 0; i < sizeof scratch / sizeof scratch[0]; i++) {
+        if (scratch[i] != NULL) {
+            (void)fclose(scratch[i]);
+        }
     }
-    status = status == CLI_DONE ? settle(b, t) : status;
-    trial_free(t);
-    if (status == CLI_DONE && b->dir >= 0) {
-        status = write_all(b);
+    for (size_t i = 0; i < FATES; i++) {
+        json_decref(b->first[i]);
     }
-    if (status == CLI_DONE) {
-        show(b, left);
+    if (b->dir >= 0) {
+        (void)close(b->dir);
     }
-    return status == CLI_DONE ? b->status : status;
+    bytes_release(&b->text);
+    json_decref(b->files);
 }
 
 enum cli_exit run_ach_build(struct cli *c)
 {
-    struct building b = {
-        .cli = c, .dir = -1, .files = json_array(), .refused = json_array(), .transfers = json_array()};
-    b.end = &b.built;
+    struct building b = {.cli = c, .dir = -1, .files = json_array()};
     const char *out = c->args.option[OPTION_OUT];
     struct bytes settings = BYTES_NONE;
     const struct zone *zone = NULL;
@@ -321,17 +457,10 @@ enum cli_exit run_ach_build(struct cli *c)
     if (status == CLI_DONE && out != NULL && (b.dir = open(out, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0) {
         status = cli_fail(c, CLI_FAILED, "%s: %s", out, strerror(errno));
     }
+    interrupt_begin(c);
     status = status == CLI_DONE ? configure(c, shard, &settings, &zone) : status;
     status = status == CLI_DONE ? build(&b, shard, span_bytes(&settings), zone) : status;
-    if (b.dir >= 0) {
-        (void)close(b.dir);
-    }
-    for (struct built *f = b.built; f != NULL; f = f->next) {
-        bytes_release(&f->bytes);
-    }
+    building_release(&b);
     bytes_release(&settings);
-    json_decref(b.files);
-    json_decref(b.refused);
-    json_decref(b.transfers);
     return status;
 }

@@ -110,6 +110,17 @@ enum cli_exit cli_read(const struct cli *c, const char *path, size_t size_max, s
 
 /* As --output and the verb's layout say. */
 void cli_show(const struct cli *c, const json_t *document);
+/* A list of a document that may be too long for memory: its rows are made while they are printed. */
+struct long_list {
+    const char *key;
+    /* A new reference. NULL: the end; or, with *status, a failure of which why was said. */
+    json_t *(*next)(void *impl, enum cli_exit *status);
+    void *impl;
+};
+/* As cli_show(), of a document that has these lists behind its own keys. A list that the output leaves out is never asked.
+ * After a failure the output is no whole document. */
+enum cli_exit cli_show_long(const struct cli *c, const json_t *document, const struct long_list *lists,
+                            size_t count);
 void cli_write(struct span text);
 /* CLI_DONE, or said that a file stands there (NULL: nowhere). Before what takes long. */
 enum cli_exit cli_is_free(const struct cli *c, const char *path);

@@ -115,6 +115,13 @@ void progress_add(uint64_t done)
     (void)pthread_mutex_unlock(&progress.lock);
 }
 
+void progress_output_begins(void)
+{
+    if (isatty(STDOUT_FILENO) == 1) {
+        progress_end();
+    }
+}
+
 void progress_end(void)
 {
     atomic_store(&progress.is_begun, false);

@@ -16,6 +16,8 @@ void progress_begin(enum progress_of of, uint64_t total);
 void progress_more(uint64_t total);
 /* So much more is done. These two from any thread. */
 void progress_add(uint64_t done);
+/* The answer is printed from now on: where it goes to a terminal, too, the line goes. */
+void progress_output_begins(void);
 /* The line goes. Without progress_begin() nothing happens. */
 void progress_end(void);
 

@@ -142,3 +142,126 @@ void cli_show(const struct cli *c, const json_t *document)
         break;
     }
 }
+
+/* --- Long lists -------------------------------------------------------------------------------- */
+
+/* Each further line begins with indent. stays_open: an object without its closing brace, as more keys follow. */
+static void dump_part(const json_t *value, size_t flags, const char *indent, bool stays_open)
+{
+    char *text = json_dumps(value, flags | JSON_ENSURE_ASCII);
+    CHECK(text != NULL);
+    if (stays_open) {
+        text[strlen(text) - (flags == JSON_COMPACT ? 1 : 2)] = '\0';
+    }
+    const char *at = text;
+    for (const char *end; (end = strchr(at, '\n')) != NULL; at = end + 1) {
+        cli_write(span_of(at, (size_t)(end + 1 - at)));
+        cli_write(span_str(indent));
+    }
+    cli_write(span_str(at));
+    free(text);
+}
+
+/* Nobody reads on when the output has failed: cli_main() says so. */
+static json_t *next_row(const struct long_list *list, enum cli_exit *status)
+{
+    return *status == CLI_DONE && ferror(stdout) == 0 ? list->next(list->impl, status) : NULL;
+}
+
+static enum cli_exit dump_long(const json_t *document, const struct long_list *lists, size_t count,
+                               size_t flags)
+{
+    bool is_compact = flags == JSON_COMPACT;
+    enum cli_exit status = CLI_DONE;
+    dump_part(document, flags, "", true);
+    for (size_t i = 0; i < count && status == CLI_DONE; i++) {
+        bool is_first = true;
+        (void)printf(is_compact ? ",\"%s\":[" : ",\n  \"%s\": [", lists[i].key);
+        for (json_t *row; (row = next_row(&lists[i], &status)) != NULL; is_first = false) {
+            cli_write(span_str(is_first ? "" : ","));
+            cli_write(span_str(is_compact ? "" : "\n    "));
+            dump_part(row, flags, "    ", false);
+            json_decref(row);
+        }
+        cli_write(span_str(status != CLI_DONE ? "" : is_compact || is_first ? "]" : "\n  ]"));
+    }
+    cli_write(span_str(status != CLI_DONE ? "\n" : is_compact ? "}\n" : "\n}\n"));
+    return status;
+}
+
+static const struct long_list *long_list_of(const struct long_list *lists, size_t count, const char *key)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(lists[i].key, key) == 0) {
+            return &lists[i];
+        }
+    }
+    return NULL;
+}
+
+/* The rows of one table: a new array. Its columns are as wide as so many rows need. */
+static json_t *some_rows(const struct long_list *list, enum cli_exit *status)
+{
+    json_t *rows = json_array();
+    for (json_t *row; json_array_size(rows) < LIST_ROWS_DEFAULT && (row = next_row(list, status)) != NULL;) {
+        CHECK(json_array_append_new(rows, row) == 0);
+    }
+    return rows;
+}
+
+static enum cli_exit show_text_long(const struct cli *c, const json_t *document,
+                                    const struct long_list *lists, size_t count)
+{
+    const struct layout *l = c->verb->layout;
+    struct bytes out = BYTES_NONE;
+    enum cli_exit status = CLI_DONE;
+    if (l->is_record) {
+        table_record(document, &out);
+    }
+    bool has_begun = out.n > 0;
+    for (size_t i = 0; i < l->lists_count && status == CLI_DONE; i++) {
+        const struct layout_list *list = &l->lists[i];
+        const struct long_list *from = long_list_of(lists, count, list->key);
+        for (bool is_first = true, has_more = true; has_more; is_first = false) {
+            json_t *rows =
+                from != NULL ? some_rows(from, &status) : json_incref(json_object_get(document, list->key));
+            has_more = from != NULL && json_array_size(rows) == LIST_ROWS_DEFAULT;
+            if (json_array_size(rows) > 0 || !has_begun) {
+                bytes_printf(&out, "%s", is_first && has_begun ? "\n" : "");
+                if (is_first && list->title != NULL) {
+                    bytes_printf(&out, "%s\n", list->title);
+                }
+                table_render(list->columns, list->columns_count, rows, is_first,
+                             c->args.is_wide ? 0 : TABLE_WIDTH, &out);
+                has_begun = true;
+            }
+            json_decref(rows);
+            cli_write(span_bytes(&out));
+            bytes_clear(&out);
+        }
+    }
+    bytes_release(&out);
+    return status;
+}
+
+enum cli_exit cli_show_long(const struct cli *c, const json_t *document, const struct long_list *lists,
+                            size_t count)
+{
+    const struct layout *l = c->verb->layout;
+    const struct long_list *first = long_list_of(lists, count, l->lists[0].key);
+    enum cli_exit status = CLI_DONE;
+    if (c->args.output == OUTPUT_TEXT) {
+        return show_text_long(c, document, lists, count);
+    }
+    if (c->args.output == OUTPUT_JSON || l->is_record) {
+        return dump_long(document, lists, count,
+                         c->args.output == OUTPUT_JSON ? JSON_INDENT(2) : JSON_COMPACT);
+    }
+    if (first == NULL) {
+        show_lines(l, document);
+    }
+    for (json_t *row; first != NULL && (row = next_row(first, &status)) != NULL; json_decref(row)) {
+        dump(row, JSON_COMPACT);
+    }
+    return status;
+}

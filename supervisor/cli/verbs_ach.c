@@ -1,14 +1,11 @@
-/* ach check, show, diff: NACHA files of anybody's making, without a cluster. */
+/* ach check: NACHA files of anybody's making, without a cluster. */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "shard/ach/check.h"
 #include "shard/ach/parse.h"
-#include "shard/ach/reason.h"
 #include "supervisor/cli/interrupt.h"
 #include "supervisor/cli/progress.h"
 #include "supervisor/cli/verbs.h"
@@ -20,8 +17,6 @@ static const char *name_of(const char *path)
 {
     return strcmp(path, "-") == 0 ? "standard input" : path;
 }
-
-/* --- check -------------------------------------------------------------------------------- */
 
 /* All whole lines; at the end of the file also what stands behind the last line end. */
 static size_t feed(struct ach_check *check, struct span data, bool is_lined, bool is_end)
@@ -163,209 +158,5 @@ enum cli_exit run_ach_check(struct cli *c)
     CHECK(document != NULL);
     cli_show(c, document);
     json_decref(document);
-    return status;
-}
-
-/* --- show and diff --------------------------------------------------------------------------- */
-
-static enum cli_exit read_file(struct cli *c, const char *path, struct bytes *data, struct ach_parsed *out)
-{
-    char why[256];
-    enum cli_exit status = cli_read(c, path, ACH_TOOL_FILE_MAX_BYTES, data);
-    size_t mark = ach_mark_size(span_bytes(data)); /* 'ach check' tells of it. */
-    if (mark > 0) {
-        data->n -= mark;
-        memmove(data->p, data->p + mark, data->n);
-    }
-    ach_make_lines(data);
-    if (status == CLI_DONE && ach_parse(span_bytes(data), &c->arena, out, why, sizeof why) != SG_OK) {
-        status = cli_fail(c, CLI_FAILED, "%s: %s: 'shardgate ach check' tells all that is wrong",
-                          name_of(path), why);
-    }
-    return status;
-}
-
-/* "2026-11-30T14:00", as `ach build --at` takes it. */
-static json_t *created_json(const struct ach_parsed *file)
-{
-    json_t *day = view_ach_date(file->date);
-    json_t *text = file->time.n != 4
-                       ? json_incref(day)
-                       : json_sprintf("%sT%.2s:%.2s", json_string_value(day), (const char *)file->time.p,
-                                      (const char *)file->time.p + 2);
-    json_decref(day);
-    return text;
-}
-
-static json_t *entry_json(const struct cli *c, const struct ach_parsed_batch *b,
-                          const struct ach_parsed_entry *e)
-{
-    char trace[20];
-    char rdfi[ABA_TEXT_SIZE];
-    (void)snprintf(trace, sizeof trace, "%015" PRIu64, e->trace);
-    json_t *o =
-        json_pack("{s:I,s:I,s:o,s:o,s:I,s:s,s:o,s:I,s:o,s:o,s:s,s:I}", "line", (json_int_t)e->line, "batch",
-                  (json_int_t)b->number, "sec", view_text(b->sec), "effective", view_ach_date(b->effective),
-                  "code", (json_int_t)e->code, "rdfi", aba_text((struct aba){e->rdfi}, rdfi), "account",
-                  view_account(e->account, c->args.option[OPTION_REVEAL] != NULL), "amount_cents",
-                  (json_int_t)e->amount.n, "name", view_text(e->name), "individual_id",
-                  view_text(e->individual_id), "trace", trace, "addenda", (json_int_t)e->addenda_count);
-    CHECK(o != NULL);
-    if (e->addenda_count > 0 && e->addenda[0].reason.n > 0) { /* It comes back. */
-        const struct ach_parsed_addenda *a = &e->addenda[0];
-        (void)snprintf(trace, sizeof trace, "%015" PRIu64, a->original_trace);
-        view_add(o, "reason", view_text(a->reason));
-        view_add(o, "reason_text", json_string(ach_reason_text(a->reason)));
-        view_add(o, "original_trace", json_string(trace));
-        if (a->type == 98) {
-            view_add(o, "corrected",
-                     view_correction(a->reason, a->text, c->args.option[OPTION_REVEAL] != NULL));
-        }
-    }
-    return o;
-}
-
-enum cli_exit run_ach_show(struct cli *c)
-{
-    struct bytes data = BYTES_NONE;
-    struct ach_parsed file;
-    uint64_t limit = UINT64_MAX;
-    const char *rows = c->args.option[OPTION_LIMIT];
-    if (rows != NULL && !args_number(rows, &limit)) {
-        return cli_fail(c, CLI_USAGE, "--limit wants a number, not '%s'", rows);
-    }
-    enum cli_exit status = read_file(c, c->args.words[0], &data, &file);
-    if (status == CLI_DONE) {
-        json_t *batches = json_array();
-        json_t *entries = json_array();
-        for (size_t i = 0; i < file.batches_count; i++) {
-            const struct ach_parsed_batch *b = &file.batches[i];
-            CHECK(json_array_append_new(batches, view_ach_batch(b)) == 0);
-            for (size_t k = 0; k < b->entries_count && json_array_size(entries) < limit; k++) {
-                CHECK(json_array_append_new(entries, entry_json(c, b, &b->entries[k])) == 0);
-            }
-        }
-        json_t *document =
-            json_pack("{s:i,s:o,s:o,s:o,s:o,s:o,s:o,s:I,s:I,s:o,s:o}", "v", 1, "destination",
-                      view_text(file.destination), "destination_name", view_text(file.destination_name),
-                      "origin", view_text(file.origin), "origin_name", view_text(file.origin_name), "created",
-                      created_json(&file), "modifier", view_text(span_of(&file.modifier, 1)), "debit_cents",
-                      (json_int_t)file.control_debit.n, "credit_cents", (json_int_t)file.control_credit.n,
-                      "batches", batches, "entries", entries);
-        CHECK(document != NULL);
-        cli_show(c, document);
-        json_decref(document);
-    }
-    bytes_release(&data);
-    return status;
-}
-
-/* An entry of either file. */
-struct payment {
-    const struct ach_parsed_batch *batch;
-    const struct ach_parsed_entry *entry;
-};
-
-static int by_number(uint64_t a, uint64_t b)
-{
-    return a < b ? -1 : a > b;
-}
-
-/* One that is not interpreted ends with seven digits of its entry's trace number. */
-static int by_addenda(const struct ach_parsed_addenda *x, const struct ach_parsed_addenda *y)
-{
-    int order = by_number(x->type, y->type);
-    order = order != 0 ? order : span_cmp(x->text, y->text);
-    order = order != 0 ? order : span_cmp(x->reason, y->reason);
-    order = order != 0 ? order : by_number(x->original_trace, y->original_trace);
-    bool is_whole = x->record.n >= AD_ENTRY_AT && y->record.n >= AD_ENTRY_AT;
-    return order != 0 || !is_whole ? order : memcmp(x->record.p, y->record.p, AD_ENTRY_AT);
-}
-
-/* What makes two entries the same payment: all but their place and their trace numbers. */
-static int by_payment(const void *a, const void *b)
-{
-    const struct payment *x = a;
-    const struct payment *y = b;
-    int order = by_number(x->entry->rdfi, y->entry->rdfi);
-    order = order != 0 ? order : span_cmp(x->entry->account, y->entry->account);
-    order = order != 0 ? order : by_number((uint64_t)x->entry->amount.n, (uint64_t)y->entry->amount.n);
-    order = order != 0 ? order : by_number(x->entry->code, y->entry->code);
-    order = order != 0 ? order : span_cmp(x->entry->individual_id, y->entry->individual_id);
-    order = order != 0 ? order : span_cmp(x->entry->name, y->entry->name);
-    order = order != 0 ? order : span_cmp(x->batch->sec, y->batch->sec);
-    order = order != 0 ? order : span_cmp(x->batch->effective, y->batch->effective);
-    order = order != 0 ? order : span_cmp(x->batch->company_id, y->batch->company_id);
-    order = order != 0 ? order : span_cmp(x->batch->description, y->batch->description);
-    order = order != 0 ? order : span_cmp(x->batch->company_name, y->batch->company_name);
-    order = order != 0 ? order : span_cmp(x->batch->discretionary, y->batch->discretionary);
-    order = order != 0 ? order : span_cmp(x->batch->descriptive_date, y->batch->descriptive_date);
-    order = order != 0 ? order : span_cmp(x->entry->discretionary, y->entry->discretionary);
-    order = order != 0 ? order : by_number(x->entry->addenda_count, y->entry->addenda_count);
-    for (size_t i = 0; order == 0 && i < x->entry->addenda_count; i++) {
-        order = by_addenda(&x->entry->addenda[i], &y->entry->addenda[i]);
-    }
-    return order;
-}
-
-static struct payment *sorted(struct arena *a, const struct ach_parsed *file, size_t *count)
-{
-    *count = 0;
-    for (size_t i = 0; i < file->batches_count; i++) {
-        *count += file->batches[i].entries_count;
-    }
-    struct payment *all = arena_alloc(a, (*count + 1) * sizeof *all);
-    size_t n = 0;
-    for (size_t i = 0; i < file->batches_count; i++) {
-        for (size_t k = 0; k < file->batches[i].entries_count; k++) {
-            all[n++] = (struct payment){&file->batches[i], &file->batches[i].entries[k]};
-        }
-    }
-    qsort(all, n, sizeof *all, by_payment);
-    return all;
-}
-
-static void only_in(const struct cli *c, json_t *rows, const char *path, const struct payment *s)
-{
-    json_t *row = entry_json(c, s->batch, s->entry);
-    CHECK(json_object_set_new(row, "only_in", view_text(span_str(name_of(path)))) == 0);
-    CHECK(json_array_append_new(rows, row) == 0);
-}
-
-enum cli_exit run_ach_diff(struct cli *c)
-{
-    struct bytes data[2] = {BYTES_NONE, BYTES_NONE};
-    struct ach_parsed files[2];
-    enum cli_exit status = read_file(c, c->args.words[0], &data[0], &files[0]);
-    status = status == CLI_DONE ? read_file(c, c->args.words[1], &data[1], &files[1]) : status;
-    if (status == CLI_DONE) {
-        json_t *rows = json_array();
-        size_t count[2];
-        size_t at[2] = {0, 0};
-        const struct payment *all[2] = {sorted(&c->arena, &files[0], &count[0]),
-                                        sorted(&c->arena, &files[1], &count[1])};
-        while (at[0] < count[0] || at[1] < count[1]) {
-            int order = at[0] == count[0]   ? 1
-                        : at[1] == count[1] ? -1
-                                            : by_payment(&all[0][at[0]], &all[1][at[1]]);
-            if (order != 0) {
-                size_t which = order < 0 ? 0 : 1;
-                only_in(c, rows, c->args.words[which], &all[which][at[which]]);
-            }
-            at[0] += order <= 0 ? 1 : 0;
-            at[1] += order >= 0 ? 1 : 0;
-        }
-        status = json_array_size(rows) > 0 ? CLI_FAILED : CLI_DONE;
-        json_t *document = json_pack("{s:i,s:b,s:o}", "v", 1, "same", status == CLI_DONE, "entries", rows);
-        CHECK(document != NULL);
-        if (status == CLI_DONE && c->args.output == OUTPUT_TEXT) {
-            cli_write(span_str("both have the same entries\n"));
-        } else {
-            cli_show(c, document);
-        }
-        json_decref(document);
-    }
-    bytes_release(&data[0]);
-    bytes_release(&data[1]);
     return status;
 }

@@ -413,24 +413,55 @@ static bool is_nacha(struct span text)
     return text.n >= 14 && memcmp(text.p, "101", 3) == 0 && memchr(text.p, '{', text.n) == NULL;
 }
 
+enum sg_err transfer_json_begin(struct span text, struct json_split *split, char *why, size_t why_size)
+{
+    if (is_nacha(text)) {
+        (void)snprintf(why, why_size, "this is a NACHA file: only JSON is taken in this version");
+        return SG_UNSUPPORTED;
+    }
+    json_split_init(split, text);
+    if (split->form == JSON_FORM_EMPTY) {
+        (void)snprintf(why, why_size, "there is nothing in it: a transfer is a JSON object");
+        return SG_INVALID;
+    }
+    return SG_OK;
+}
+
+static void read_piece(const struct json_piece *piece, struct aba routing_number, struct arena *a,
+                       struct transfer_item *item)
+{
+    const struct transfer_usual of_each = {.routing_number = routing_number};
+    struct reading r = {.arena = a, .item = item};
+    *item = (struct transfer_item){.line = piece->line};
+    transfer_json_read(piece->text, &of_each, a, item);
+    if (piece->fault != NULL) {
+        (void)bad(&r, "%s; what follows was not read", piece->fault);
+    }
+}
+
+bool transfer_json_next(struct json_split *split, struct aba routing_number, struct arena *a,
+                        struct transfer_item *item)
+{
+    struct json_piece piece;
+    bool has_one = json_split_next(split, &piece);
+    if (has_one) {
+        read_piece(&piece, routing_number, a, item);
+    }
+    return has_one;
+}
+
 enum sg_err transfer_json_parse(struct span text, const struct transfer_usual *usual, struct arena *a,
                                 struct transfer_list *out, char *why, size_t why_size)
 {
-    const struct transfer_usual of_each = {.routing_number = usual->routing_number};
     struct json_split split;
     struct json_piece piece;
     struct span last = SPAN_NONE;
     bool is_faultless = true;
 
     *out = (struct transfer_list){.count = 0};
-    if (is_nacha(text)) {
-        (void)snprintf(why, why_size, "this is a NACHA file: only JSON is taken in this version");
-        return SG_UNSUPPORTED;
-    }
-    json_split_init(&split, text);
-    if (split.form == JSON_FORM_EMPTY) {
-        (void)snprintf(why, why_size, "there is nothing in it: a transfer is a JSON object");
-        return SG_INVALID;
+    enum sg_err err = transfer_json_begin(text, &split, why, why_size);
+    if (err != SG_OK) {
+        return err;
     }
     out->is_array = split.form == JSON_FORM_ARRAY;
     while (json_split_next(&split, &piece)) {
@@ -440,15 +471,9 @@ enum sg_err transfer_json_parse(struct span text, const struct transfer_usual *u
             transfer_list_release(out);
             return SG_TOOBIG;
         }
-        struct transfer_item *item = item_add(out);
-        struct reading r = {.arena = a, .item = item};
-        *item = (struct transfer_item){.line = piece.line};
+        read_piece(&piece, usual->routing_number, a, item_add(out));
         last = piece.text;
-        transfer_json_read(piece.text, &of_each, a, item);
-        if (piece.fault != NULL) {
-            (void)bad(&r, "%s; what follows was not read", piece.fault);
-            is_faultless = false;
-        }
+        is_faultless = is_faultless && piece.fault == NULL;
     }
     /* Behind a fault there may be another one: nobody knows then which of them the id is for. */
     if (out->count == 1 && is_faultless && usual->id.n > 0 && out->items[0].transfer.id.n == 0) {

@@ -40,6 +40,14 @@ MUST_USE enum sg_err transfer_json_parse(struct span text, const struct transfer
                                          size_t why_size);
 void transfer_list_release(struct transfer_list *l);
 
+/* The same one transfer after the other, for texts that have millions. Errors as above. */
+struct json_split;
+MUST_USE enum sg_err transfer_json_begin(struct span text, struct json_split *split, char *why,
+                                         size_t why_size);
+/* false: there is no more. */
+bool transfer_json_next(struct json_split *split, struct aba routing_number, struct arena *a,
+                        struct transfer_item *item);
+
 /* One object (json_split.h finds them) into item->transfer or item->reason. */
 void transfer_json_read(struct span object, const struct transfer_usual *usual, struct arena *a,
                         struct transfer_item *item);

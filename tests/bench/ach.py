@@ -1,19 +1,23 @@
-"""scripts/bench ach: NACHA files in memory, and `ach check` of a very large one.
+"""scripts/bench ach: NACHA files in memory, and the verbs `ach` with very large ones.
 
 The first table is CPU of one thread (tests/bench/bench_ach.c). For the second a file of --entries entries is written below var/bench,
-in batches of 900,000, and checked --rounds times: CPU, and the most memory that the program had. Status 1 when it finds anything."""
+in batches of 900,000, and checked, shown and compared --rounds times, and files are built of --payments payments: CPU, and the most memory that the program had. Status 1 when it finds anything."""
 
 import os
+import random
 import statistics
 import subprocess
 import sys
+import tempfile
 import time
 
 from setting import PLACE, number, table
+from harness import A, settings
 
 BIN = os.environ["SHARDGATE_BIN_DIR"]
 ENTRIES_MAX = 9_999_964  # With headers and controls they fill the 999,999 blocks that a file control can count.
 ENTRIES = min(number("--entries", ENTRIES_MAX), ENTRIES_MAX)
+PAYMENTS = number("--payments", 1_000_000)
 ROUNDS = number("--rounds", 3)
 BATCH = 900_000
 CENTS = 1000
@@ -41,10 +45,20 @@ def write_file(path):
         out.write(("9" * 94 + "\n") * (blocks * 10 - lines))
 
 
-def check(path):
+def write_payments(path):
+    """With ids in no order, as UUIDs are."""
+    line = ('{"id":"%032x","originator":"acme","sec":"PPD","entry_description":"PAYROLL","side":"credit",'
+            '"account_type":"checking","rdfi":"021000021","account":"%d","amount":1000,"name":"RECEIVER"}\n')
+    ids = random.Random(1)
+    with open(path, "w", encoding="ascii") as out:
+        out.writelines(line % (ids.getrandbits(128), i + 1) for i in range(PAYMENTS))
+
+
+def run(words, place):
     """CPU seconds, MiB."""
     before = os.times()
-    child = subprocess.Popen([os.path.join(BIN, "shardgate"), "ach", "check", path], stdout=subprocess.DEVNULL)
+    child = subprocess.Popen([os.path.join(BIN, "shardgate"), "ach", *words], stdout=subprocess.DEVNULL, cwd=place,
+                             env=dict(os.environ, TMPDIR=place))
     most_kib = 0
     while child.poll() is None:  # The system's own figure has the memory of this program before the exec in it.
         with open(f"/proc/{child.pid}/status", encoding="ascii") as file:
@@ -52,23 +66,25 @@ def check(path):
         time.sleep(0.02)
     after = os.times()
     if child.returncode != 0:
-        sys.exit(f"ach check: status {child.returncode}")
+        sys.exit(f"ach {words[0]}: status {child.returncode}")
     return after.children_user + after.children_system - before.children_user - before.children_system, most_kib / 1024
 
 
 def main():
     subprocess.run([os.path.join(BIN, "bench_ach")], check=True)
-    path = os.path.join(PLACE, "large.ach")
-    try:
-        write_file(path)
-        found = [check(path) for _ in range(ROUNDS)]
-    finally:
-        if os.path.exists(path):
-            os.remove(path)
-    seconds = statistics.median(s for s, _ in found)
+    rows = []
+    with tempfile.TemporaryDirectory(dir=PLACE) as place:
+        write_file(os.path.join(place, "large.ach"))
+        write_payments(os.path.join(place, "payments.jsonl"))
+        with open(os.path.join(place, "cluster.yaml"), "w", encoding="ascii") as out:
+            out.write(settings(A, more={"limits": f"{{max_lines: {max(100_000, PAYMENTS // 30)}}}"}))
+        build = ["build", "payments.jsonl", "--config", "cluster.yaml", "--shard", A, "-o", "json"]
+        for words, count in ((["check", "large.ach"], ENTRIES), (["show", "large.ach"], ENTRIES),
+                             (["diff", "large.ach", "large.ach"], ENTRIES), (build, PAYMENTS)):
+            found = [run(words, place) for _ in range(ROUNDS)]
+            rows.append([f"ach {words[0]}", count, f"{statistics.median(s for s, _ in found):.1f}", f"{max(m for _, m in found):.0f}"])
     print()
-    table(["entries", "ach check, s of CPU", "million entries/s", "MiB at most"],
-          [[ENTRIES, f"{seconds:.1f}", f"{ENTRIES / seconds / 1e6:.1f}", f"{max(m for _, m in found):.0f}"]])
+    table(["verb", "entries", "s of CPU", "MiB at most"], rows)
 
 
 if __name__ == "__main__":

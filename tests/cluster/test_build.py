@@ -1,5 +1,7 @@
 """The verbs for files without a cluster: 'ach build' beside an independent builder, and what 'ach check' and 'ach diff' see."""
 
+import base64
+import collections
 import datetime
 import json
 import os
@@ -88,6 +90,9 @@ def test_each_payment_has_its_outcome():
         same([told["transfers"][0][key] for key in ("file", "trace")], [f"ACH-{A}-20261130-SD1-A.ach", "0000077"], "where")
         check("2 payments are in no file" in build(c, payments[:3]).stderr, "people hear of those that are left out")
         check("other_shard" in build(c, payments[:3], more=("--out", "out")).stdout, "and see them beside the files")
+        twice = json.loads(build(c, [payments[0]] * 2, more=("-o", "json")).stdout)
+        same([[t["outcome"] for t in twice["transfers"]], twice["files"][0]["entries"]], [["in_file", "folded"], 1], "an id twice")
+        check("1 came twice" in build(c, [payments[0]] * 2, more=("-o", "jsonl")).stderr, "in lines, too")
         check("has no window NOPE" in build(c, payments[:1], more=("--window", "NOPE"), status=1).stderr, "an unknown window")
         streams = "    streams: {a: {match: {originators: [acme]}}, z: {match: {originators: [zeta]}}, rest: {}}\n"
         named = CONFIG + streams.replace("{match", '{file_name: "{originator}-{date}-{modifier}.ach", match')
@@ -138,6 +143,38 @@ def test_diff_sees_each_field_of_a_batch_header():
             if name == "company id":  # The batch's control has it, too.
                 other = made.replace(COMPANIES["acme"][1], "7" + COMPANIES["acme"][1][1:])
             same(c.cli("ach", "diff", "a.ach", "-", given=other).returncode, 1, name)
+
+
+def test_files_that_are_read_in_pieces():
+    """More payments than one commit of the scratch store has, and more bytes than one piece of a file."""
+    rng = random.Random(8)
+    payments = [transfer(A, amount=rng.randint(1, 9), individual_id="SAME", addenda=["X"] * (i % 2)) for i in range(5000)]
+    others = rng.sample(payments, 4990) + [transfer(A, amount=77)]
+    with Cluster() as c:
+        made = build(c, payments).stdout
+        same(made, plain_ach.build(payments, BANK, COMPANIES, MONDAY, "A", 1), "the file")
+        with open(os.path.join(c.dir, "a.ach"), "w", encoding="ascii") as f:
+            f.write(made)
+        shown = c.ask("ach", "show", "a.ach")
+        same([(e["amount_cents"], e["addenda"]) for e in shown["entries"]], [(t["amount"], len(t["addenda"])) for t in payments], "entries")
+        same([b["entries"] for b in shown["batches"]], [5000], "batches")
+        same(json.loads(c.run("ach", "show", "a.ach", "-o", "jsonl").stdout), shown, "as one line")
+        text = c.run("ach", "show", "a.ach").stdout
+        same((text.count("TRACE"), text.count(f" {A[:8]}000")), (1, 5000), "one table")
+        same(len(c.ask("ach", "show", "a.ach", "--limit", 3)["entries"]), 3, "--limit")
+        flat = made.replace("\n", "")
+        for form in (made.replace("\n", "\r\n"), flat, flat + "\n", base64.b64encode(made.encode()).decode()):
+            c.run("ach", "diff", "a.ach", "-", given=form)
+        for broken, said in ((made[:-95 * 20], "without its control"), (made + "1\n", "behind the file control"), ("", "line 1")):
+            done = c.run("ach", "show", "-", given=broken, status=1)
+            check(said in done.stderr and not done.stdout, f"{said}: {done.stderr}")
+
+        def counted(some):
+            return collections.Counter((t["amount"], len(t.get("addenda", []))) for t in some)
+
+        rows = c.ask("ach", "diff", "a.ach", "-", given=build(c, others).stdout, status=1)["entries"]
+        for name, more in (("a.ach", counted(payments) - counted(others)), ("standard input", counted(others) - counted(payments))):
+            same(collections.Counter((e["amount_cents"], e["addenda"]) for e in rows if e["only_in"] == name), more, f"only in {name}")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,35 @@
+/* A NACHA file of anybody's making and of any size, read entry by entry, as often as needed: `ach show`, `ach diff`. */
+#ifndef SUPERVISOR_CLI_ACH_INPUT_H
+#define SUPERVISOR_CLI_ACH_INPUT_H
+
+#include <jansson.h>
+
+#include "shard/ach/parse.h"
+#include "supervisor/cli/scratch.h"
+
+struct ach_input {
+    const struct cli *cli;
+    struct input input;
+    bool has_lines;
+    size_t at; /* Bytes that the walk was given; they count as progress. */
+    struct ach_walk *walk;
+    /* What was read last, as ach_walk_next() gives it. */
+    const struct ach_parsed_batch *batch;
+    const struct ach_parsed_entry *entry;
+};
+
+/* With or without line ends, or in base64. Not done: why was said. Close it in either case. */
+enum cli_exit ach_input_open(const struct cli *c, const char *path, struct ach_input *out);
+void ach_input_close(struct ach_input *f);
+/* From its beginning once more. */
+void ach_input_rewind(struct ach_input *f);
+/* The next entry, or the end of a batch. false: the end of the file; or, with *status, what is wrong was said. */
+bool ach_input_next(struct ach_input *f, enum cli_exit *status);
+/* The same of entries alone. */
+bool ach_input_next_entry(struct ach_input *f, enum cli_exit *status);
+
+/* An entry as a row; accounts masked, unless --reveal. A new reference. */
+json_t *ach_entry_json(const struct cli *c, const struct ach_parsed_batch *b,
+                       const struct ach_parsed_entry *e);
+
+#endif
