@@ -128,9 +128,9 @@ paths:
     post:
       operationId: postTransfersAbaIdHold
       tags: [payments]
-      summary: Keep a payment out of files until somebody decides.
+      summary: Keep a payment out of files for a time, or until somebody decides.
       parameters: [{$ref: "#/components/parameters/aba"}, {$ref: "#/components/parameters/id"}]
-      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {reason: {type: string}}}}}}
+      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {reason: {type: string}, ttl_ms: {type: integer, description: "Default: four hours. 0: until somebody decides."}}}}}}
       responses:
         "200": {$ref: "#/components/responses/Document"}
         "202": {$ref: "#/components/responses/Proposed"}
@@ -218,6 +218,17 @@ paths:
       summary: "Have our bank send a return back, with the next file, as R61, R62, R67, R68, R69 or R70."
       parameters: [{$ref: "#/components/parameters/aba"}, {$ref: "#/components/parameters/id"}]
       requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {as: {type: string}, reason: {type: string, description: "For the receiving bank: up to 21 characters."}}}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Document"}
+        "202": {$ref: "#/components/responses/Proposed"}
+        "default": {$ref: "#/components/responses/Problem"}
+  /v1/returns/{aba}/{id}/contest:
+    post:
+      operationId: postReturnsAbaIdContest
+      tags: [payments]
+      summary: "Have our bank insist on a return of its own that was dishonored, as R71, R72, R73, R75, R76 or R77."
+      parameters: [{$ref: "#/components/parameters/aba"}, {$ref: "#/components/parameters/id"}]
+      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {as: {type: string}, date: {type: string, description: "With R73: when the entry settled and when it was returned, like 2026-11-19,2026-11-20."}}}}}}
       responses:
         "200": {$ref: "#/components/responses/Document"}
         "202": {$ref: "#/components/responses/Proposed"}
@@ -388,6 +399,28 @@ paths:
       operationId: postFilesAbaFileConfirm
       tags: [files]
       summary: Note that the bank says it has the file.
+      parameters: [{$ref: "#/components/parameters/aba"}, {$ref: "#/components/parameters/file"}]
+      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {reason: {type: string}}}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Document"}
+        "202": {$ref: "#/components/responses/Proposed"}
+        "default": {$ref: "#/components/responses/Problem"}
+  /v1/files/{aba}/{file}/hold:
+    post:
+      operationId: postFilesAbaFileHold
+      tags: [files]
+      summary: Keep one sealed file from the bank for a time.
+      parameters: [{$ref: "#/components/parameters/aba"}, {$ref: "#/components/parameters/file"}]
+      requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {reason: {type: string}, ttl_ms: {type: integer}}}}}}
+      responses:
+        "200": {$ref: "#/components/responses/Document"}
+        "202": {$ref: "#/components/responses/Proposed"}
+        "default": {$ref: "#/components/responses/Problem"}
+  /v1/files/{aba}/{file}/release:
+    post:
+      operationId: postFilesAbaFileRelease
+      tags: [files]
+      summary: End the hold of one file.
       parameters: [{$ref: "#/components/parameters/aba"}, {$ref: "#/components/parameters/file"}]
       requestBody: {content: {application/json: {schema: {type: object, additionalProperties: false, properties: {reason: {type: string}}}}}}
       responses:
@@ -739,7 +772,7 @@ components:
     limit: {name: limit, in: query, description: "Rows of a page.", schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
     stale: {name: stale, in: query, description: "Any replica may answer, with what it has.", schema: {type: boolean}}
     reveal: {name: reveal, in: query, description: "Whole account numbers; needs the role reveal.", schema: {type: boolean}}
-    state: {name: state, in: query, description: "Only those in this state.", schema: {type: string, enum: [pending, in_file, cancelled, held, quarantined]}}
+    state: {name: state, in: query, description: "Only those in this state.", schema: {type: string, enum: [pending, in_file, cancelled, held, quarantined, returned, prenote_failed, changed, reconciled]}}
     reason: {name: reason, in: query, description: "Stands in the events and in the audit trail.", schema: {type: string, maxLength: 256}}
     name: {name: name, in: query, description: "Part of the receiver's name.", schema: {type: string}}
     amount: {name: amount, in: query, description: "As 12.50.", schema: {type: string}}

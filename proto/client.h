@@ -139,7 +139,10 @@
     X(REQUEST_RESTORE_PIECE, "backup piece")              \
     X(REQUEST_REPLICA_STATE, "replica state")             \
     X(REQUEST_APPLY_CHECK, "config check")                \
-    X(REQUEST_LIMITS_SHOW, "limits show")
+    X(REQUEST_LIMITS_SHOW, "limits show")                 \
+    X(REQUEST_FILES_HOLD, "files hold")                   \
+    X(REQUEST_FILES_RELEASE, "files release")             \
+    X(REQUEST_RETURNS_CONTEST, "returns contest")
 
 #define REQUEST_ENUM(name, text) name,
 enum request_kind { REQUEST_TABLE(REQUEST_ENUM) REQUEST_KINDS };

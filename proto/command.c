@@ -69,6 +69,7 @@ static const struct wire_field screen_fields[] = {
     {2, WIRE_SPAN, AT(screen.id), 0, TEXT_MAX},
     {3, WIRE_SPAN, AT(screen.reason), 0, TEXT_MAX},
     {4, WIRE_BOOL, AT(screen.is_answer), 0, 1},
+    {5, WIRE_I64, AT(screen.for_ms), 0, HOLD_MAX_MS},
 };
 static const struct wire_field hook_fields[] = {
     {1, WIRE_ENUM, AT(hook.step), HOOK_TAKEN, HOOK_STEPS - 1},
@@ -112,6 +113,7 @@ static const struct wire_field item_fields[] = {
     {15, WIRE_U32, ITEM_AT(column), 0, UINT32_MAX},
     {16, WIRE_SPAN, ITEM_AT(rule), 0, NAME_SIZE_MAX},
     {17, WIRE_SPAN, ITEM_AT(why), 0, REASON_SIZE_MAX},
+    {18, WIRE_U64, ITEM_AT(batch_offset), 0, INBOUND_SIZE_MAX_BYTES},
 };
 const struct wire_message item_message = {
     &shardgate__v1__item__descriptor,
@@ -207,6 +209,8 @@ static const struct wire_field release_fields[] = {
     {3, WIRE_BOOL, AT(release.shard), 0, 1},
     {4, WIRE_U64, AT(release.expired), 0, UINT64_MAX},
     {8, WIRE_SPAN, AT(release.stream), 0, STREAM_NAME_SIZE_MAX},
+    {9, WIRE_U64, AT(release.file), 0, UINT64_MAX},
+    {10, WIRE_BOOL, AT(release.payments), 0, 1},
 };
 static const struct wire_field suspend_fields[] = {
     {1, WIRE_BOOL, AT(suspend.shard), 0, 1},
@@ -214,6 +218,7 @@ static const struct wire_field suspend_fields[] = {
     {3, WIRE_SPAN, AT(suspend.reason), 0, TEXT_MAX},
     {4, WIRE_I64, AT(suspend.for_ms), 1, HOLD_MAX_MS},
     {8, WIRE_SPAN, AT(suspend.stream), 0, STREAM_NAME_SIZE_MAX},
+    {9, WIRE_U64, AT(suspend.file), 0, UINT64_MAX},
 };
 static const struct wire_field seal_step_fields[] = {
     {1, WIRE_U64, AT(seal_step.file), 1, UINT64_MAX},

@@ -169,6 +169,7 @@ struct command_item {
     uint64_t original_trace; /* Of the payment, as the bank says it; of an ENTRY its own. */
     uint64_t trace;          /* Its own. */
     uint64_t return_trace;   /* DISHONORED, CONTESTED: of the return. */
+    uint64_t batch_offset;   /* DISHONORED: of its batch header in the file, which a contest repeats. */
     struct cents amount;
     enum side side;
     uint32_t rdfi;         /* Eight digits: the payment's receiving bank; 0: not told. */
@@ -252,6 +253,7 @@ struct command {
             /* An answer of who screens payments, or what stands in its place: it is about one that is
              * held for that alone. From LEVEL_HOOKS on. */
             bool is_answer;
+            int64_t for_ms; /* HOLD of a person: it ends by itself after so long; 0: never. */
         } screen;
         struct {
             enum hook_step step;
@@ -364,13 +366,16 @@ struct command {
             uint64_t
                 expired; /* hold_row.index of one whose time is over, which alone ends; 0: a person asks. */
             struct span stream; /* With shard: the way of this stream alone; empty: the whole. */
+            uint64_t file;      /* With shard: this file alone; 0: all. */
+            bool payments;      /* None of these: payments go whose holds are over, the first ones. */
         } release;
         struct {
             bool shard;
             char window[WINDOW_NAME_SIZE_MAX + 1]; /* "": whichever closes next. */
             struct span reason;
             int64_t for_ms;
-            struct span stream; /* As with release. */
+            struct span stream; /* As with release, */
+            uint64_t file;      /* and this, too. */
         } suspend;
         struct {
             struct span act;    /* command_act() */

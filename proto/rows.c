@@ -40,6 +40,7 @@ static const struct wire_field transfer_fields[] = {
     {44, WIRE_U64, TRANSFER_AT(corrected_by), 0, UINT64_MAX},
     {45, WIRE_SPAN, TRANSFER_AT(traced), 0, TRACE_SIZE},
     {60, WIRE_U64, TRANSFER_AT(requeued_index), 0, UINT64_MAX},
+    {61, WIRE_I64, TRANSFER_AT(held_until_ms), 0, INT64_MAX},
 };
 
 #define FORMER_AT(member) offsetof(struct former_row, member)
@@ -317,6 +318,7 @@ static const struct wire_field hold_fields[] = {
     {9, WIRE_I64, HOLD_AT(made_ms), 0, INT64_MAX},
     {10, WIRE_I64, HOLD_AT(expires_ms), 0, INT64_MAX},
     {16, WIRE_SPANS, HOLD_AT(streams), 0, STREAMS_MAX, .beside = HOLD_AT(streams_count)},
+    {17, WIRE_U64, HOLD_AT(file), 0, UINT64_MAX},
 };
 
 static bool file_is_valid(const void *in)
@@ -333,7 +335,7 @@ static bool draft_is_valid(const void *in)
 }
 
 /* The highest field that each level has. */
-static const uint8_t transfer_last[] = {0, 10, 60};
+static const uint8_t transfer_last[] = {0, 10, 61};
 static const uint8_t former_last[] = {0, 1, 6};
 static const uint8_t fold_last[] = {0, 4, 5};
 static const uint8_t window_last[] = {0, 19, 20};
@@ -345,7 +347,7 @@ static const uint8_t draft_last[] = {0, 1, 14};
 static const uint8_t attempt_last[] = {0, 7, 10};
 static const uint8_t promise_last[] = {0, 1, 10};
 static const uint8_t proposal_last[] = {0, 1, 10};
-static const uint8_t hold_last[] = {0, 1, 16};
+static const uint8_t hold_last[] = {0, 1, 17};
 static const uint8_t encrypted_last[] = {0, 1, 7};
 CHECK_STATIC(sizeof(counters_last) == LEVEL_MAX + 1, "a number for each level");
 

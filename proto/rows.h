@@ -60,6 +60,7 @@ struct transfer_row {
     /* Where it left a file that the bank had rejected, last: only later closes take it. Each such file has a
      * former_row. 0: it never did. */
     uint64_t requeued_index;
+    int64_t held_until_ms; /* HELD by a person: Unix time at which that ends by itself; 0: it does not. */
 };
 /* A payment in a file that the bank has rejected, as it was there. */
 struct former_row {
@@ -69,8 +70,11 @@ struct former_row {
     uint64_t index;  /* Of the command that put it back, */
     int64_t time_ms; /* and that one's time. */
 };
-/* For people: of one that came back "returned", or, a prenote, "prenote_failed"; else transfer_state_name(). */
+/* For people. Of one in a file the weightiest that the bank has said: "returned" (a prenote: "prenote_failed"), "changed",
+ * "reconciled". Else transfer_state_name(). */
 const char *transfer_state_text(const struct transfer_row *row, const struct transfer *t);
+/* Is it one of these four words of the bank's? */
+bool transfer_state_is_told(struct span text);
 
 /* Payments as they were accepted by one entry, with numbers that follow on each other: what is the same of all stands here once.
  * Each is pending, and nothing else has become of it yet. */
@@ -264,6 +268,7 @@ struct hold_row {
     struct span
         *streams; /* Of the shard's hold: their way alone; of one without a window's name: it waits for */
     size_t streams_count; /* payments of these. None: of all. */
+    uint64_t file; /* Of the shard's hold: this file alone, with the one that tells its totals; 0: all. */
 };
 
 /* How far a receiver of events is. */

@@ -41,11 +41,21 @@ const char *item_fault_text(enum item_fault f)
     return (unsigned)f < ITEM_FAULTS ? faults[f].text : "";
 }
 
+bool transfer_state_is_told(struct span text)
+{
+    return span_is(text, "returned") || span_is(text, "prenote_failed") || span_is(text, "changed") ||
+           span_is(text, "reconciled");
+}
+
 const char *transfer_state_text(const struct transfer_row *row, const struct transfer *t)
 {
-    return row->returned == 0 || row->state != TRANSFER_SEALED ? transfer_state_name(row->state)
-           : t->prenote                                        ? "prenote_failed"
-                                                               : "returned";
+    if (row->state == TRANSFER_SEALED && row->returned != 0) {
+        return t->prenote ? "prenote_failed" : "returned";
+    }
+    return row->state != TRANSFER_SEALED ? transfer_state_name(row->state)
+           : row->changed != 0           ? "changed"
+           : row->reconciled != 0        ? "reconciled"
+                                         : transfer_state_name(row->state);
 }
 
 #define ITEM_AT(member) offsetof(struct item_row, member)

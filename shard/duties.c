@@ -188,7 +188,7 @@ void duties_told(struct duties *d, enum command_kind kind)
         duty_wake(&d->env, DUTY_WINDOWS | DUTY_SEALING | DUTY_OVERDUE);
     } else if (kind == COMMAND_RELEASE) {
         duty_wake(&d->env, DUTY_UPLOADS | DUTY_OVERDUE);
-    } else if (kind == COMMAND_SUSPEND) {
+    } else if (kind == COMMAND_SUSPEND || kind == COMMAND_SCREEN) {
         duty_wake(&d->env, DUTY_HOLDS);
     } else if (kind == COMMAND_FILE_CANCEL || kind == COMMAND_RESOLVE || kind == COMMAND_RESEND) {
         duty_wake(&d->env, DUTY_RETRY | DUTY_OVERDUE);

@@ -505,7 +505,9 @@ void shard_command(struct shard *s, struct shard_command *c)
         }
     }
     const char *wrong;
-    if (c->command.kind == COMMAND_SUSPEND && !duty_clock_serves(e, &wrong)) { /* When would it end? */
+    bool has_end = c->command.kind == COMMAND_SUSPEND ||
+                   (c->command.kind == COMMAND_SCREEN && c->command.screen.for_ms != 0);
+    if (has_end && !duty_clock_serves(e, &wrong)) { /* When would it end? */
         (void)snprintf(c->why, sizeof c->why, "%s, then try again", wrong);
         refuse(s, c, SG_UNAVAILABLE);
         return;

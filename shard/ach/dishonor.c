@@ -5,6 +5,7 @@
 #include "shard/ach/put.h"
 #include "shard/ach/records.h"
 #include "shard/ach/text.h"
+#include "shard/ach/validate.h"
 
 CHECK_STATIC(DISHONOR_TEXT_SIZE == (int)AG_INFORMATION_SIZE, "a text that is taken fits its field");
 
@@ -90,44 +91,147 @@ static const char *fault_of(const struct dishonor *d, const struct originator_se
     return d->item->reason.n == 3 ? NULL : "the return has no reason";
 }
 
+/* What both have in common. records: header, entry and addenda, of which the entry stands there as it came. It goes to the bank `to`. */
+static enum sg_err answer_of(const struct settings *s, const struct command_item *i, uint8_t *records,
+                             uint32_t to, struct arena *a, struct transfer *out, char *why, size_t why_size)
+{
+    uint8_t *entry = records + ACH_RECORD_SIZE;
+    uint8_t kind = entry[ED_CODE_AT];
+    if (kind < '2' || kind > '5' || entry[ED_CODE_AT + 1] != (i->side == SIDE_DEBIT ? '6' : '1')) {
+        return text_fail(why, why_size, "its transaction code is none of a return");
+    }
+    *out = (struct transfer){
+        .routing_number = s->shard.routing_number,
+        .sec = SEC_DISHONOR,
+        .side = i->side,
+        .account_type = (enum account_type)(ACCOUNT_CHECKING + kind - '2'),
+        .rdfi = {to * 10 + aba_check_digit(to)},
+        .account = trimmed(entry + ED_ACCOUNT_AT, ED_ACCOUNT_SIZE),
+        .name = trimmed(entry + ED_NAME_AT, ED_NAME_SIZE),
+        .amount = i->amount,
+        .effective_date = DAY_NONE,
+        .records = span_of(records, PASSED_RECORDS_SIZE),
+        .addenda = arena_array(a, 1, sizeof *out->addenda),
+        .addenda_count = 1,
+    };
+    out->addenda[0] = span_of(entry + ACH_RECORD_SIZE, ACH_RECORD_SIZE);
+    put_digits(entry + ED_RDFI_AT, ED_RDFI_SIZE + ED_CHECK_SIZE, out->rdfi.n);
+    entry[ED_ADDENDA_AT] = '1';
+    return SG_OK;
+}
+
 enum sg_err dishonor_write(const struct dishonor *d, struct arena *a, struct transfer *out, char *why,
                            size_t why_size)
 {
     const struct originator_settings *o = settings_originator(d->settings, d->payment->originator);
     uint8_t *records = arena_room(a, PASSED_RECORDS_SIZE + ACH_RECORD_SIZE);
     uint8_t *entry = records + ACH_RECORD_SIZE;
-    uint8_t *addenda = entry + ACH_RECORD_SIZE;
     const char *fault = fault_of(d, o);
     if (fault != NULL) {
         return text_fail(why, why_size, fault);
     }
     memset(records, ' ', PASSED_RECORDS_SIZE + ACH_RECORD_SIZE);
     memcpy(entry, d->entry.p, d->entry.n < ACH_RECORD_SIZE ? d->entry.n : ACH_RECORD_SIZE);
-    uint8_t kind = entry[ED_CODE_AT];
     uint32_t rdfi = d->item->rdfi != 0 ? d->item->rdfi : d->payment->rdfi.n / 10;
-    if (kind < '2' || kind > '5' || entry[ED_CODE_AT + 1] != (d->item->side == SIDE_DEBIT ? '6' : '1')) {
-        return text_fail(why, why_size, "its transaction code is none of a return");
+    enum sg_err err = answer_of(d->settings, d->item, records, rdfi, a, out, why, why_size);
+    if (err == SG_OK) {
+        out->originator = d->payment->originator;
+        out->entry_description = d->payment->entry_description;
+        write_header(d, o, records);
+        write_addenda(d, rdfi, entry + ACH_RECORD_SIZE);
     }
-    *out = (struct transfer){
-        .routing_number = d->settings->shard.routing_number,
-        .originator = d->payment->originator,
-        .sec = SEC_DISHONOR,
-        .entry_description = d->payment->entry_description,
-        .side = d->item->side,
-        .account_type = (enum account_type)(ACCOUNT_CHECKING + kind - '2'),
-        .rdfi = {rdfi * 10 + aba_check_digit(rdfi)},
-        .account = trimmed(entry + ED_ACCOUNT_AT, ED_ACCOUNT_SIZE),
-        .name = trimmed(entry + ED_NAME_AT, ED_NAME_SIZE),
-        .amount = d->item->amount,
-        .effective_date = DAY_NONE,
-        .records = span_of(records, PASSED_RECORDS_SIZE),
-    };
-    put_digits(entry + ED_RDFI_AT, ED_RDFI_SIZE + ED_CHECK_SIZE, out->rdfi.n);
-    entry[ED_ADDENDA_AT] = '1';
-    write_header(d, o, records);
-    write_addenda(d, rdfi, addenda);
-    out->addenda = arena_array(a, 1, sizeof *out->addenda);
-    out->addenda[0] = span_of(addenda, ACH_RECORD_SIZE);
-    out->addenda_count = 1;
-    return SG_OK;
+    return err;
+}
+
+/* --- Contested -------------------------------------------------------------------------------------- */
+
+/* Of a contest's addenda, in the place of a dishonor's information: which dishonor is meant. */
+#define CONTEST_TRACE_AT 58
+#define CONTEST_SETTLEMENT_AT 73
+#define CONTEST_REASON_AT 76
+
+static const char *contest_fault(const struct contest *c)
+{
+    static const char *const codes[] = {"R71", "R72", "R73", "R75", "R76", "R77"};
+    char ours[9];
+    bool is_code = false;
+    bool has_days = !day_is_none(c->settled) && !day_is_none(c->returned);
+    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
+        is_code = is_code || span_is(c->code, codes[i]);
+    }
+    ach_odfi(&c->settings->shard, ours);
+    if (span_is(c->code, "R74")) {
+        return "as: R74 is the return with its fields mended, which our bank has and this program has not: "
+               "have "
+               "the bank send it";
+    }
+    if (!is_code) {
+        return "as: one of R71 (misrouted), R72 (the dishonor came too late), R73 (the return came in time), "
+               "R75 "
+               "(it was no duplicate), R76 (it had no error), R77 (the money is not here)";
+    }
+    if (span_is(c->code, "R73") != has_days) {
+        return "date: R73, and no other reason, says when the entry settled and when our bank returned it, "
+               "like "
+               "2026-11-30,2026-12-01";
+    }
+    if (has_days &&
+        (c->returned.n < c->settled.n || (!day_is_none(c->item->day) && c->returned.n > c->item->day.n))) {
+        return "date: first the entry settled, then our bank returned it, then the dishonor settled";
+    }
+    if (memcmp(c->entry + ED_RDFI_AT, ours, ED_RDFI_SIZE) != 0) {
+        return "the dishonor goes to another bank than this routing number's: only that bank can contest it";
+    }
+    if (c->item->amount.n == 0) {
+        return "it moved no money";
+    }
+    return c->settings->shard.originators_count > 0 ? NULL : "this routing number has no originator";
+}
+
+/* Company, class and description stay the dishonor's. The builder adds dates, our bank and the batch's number. */
+static void contest_header(const struct contest *c, uint8_t *record)
+{
+    memcpy(record, c->header, BH_DESCRIPTIVE_DATE_AT + BH_DESCRIPTIVE_DATE_SIZE);
+    PUT_DIGITS(record, BH_SERVICE_CLASS, c->item->side == SIDE_DEBIT ? 225 : 220);
+    record[BH_STATUS_AT] = '1';
+}
+
+/* What names the first entry and its return stays as the dishonor has it. */
+static void contest_addenda(const struct contest *c, uint8_t *record)
+{
+    memcpy(record, c->addenda, AG_INFORMATION_AT);
+    PUT_TEXT(record, AG_REASON, c->code);
+    memset(record + AG_RETURNED_AT, ' ', AG_RETURNED_SIZE);
+    memset(record + AG_ORIGINAL_SETTLEMENT_AT, ' ', AG_ORIGINAL_SETTLEMENT_SIZE);
+    if (!day_is_none(c->returned)) {
+        struct civil day = day_civil(c->returned);
+        PUT_DIGITS(record, AG_RETURNED, (uint64_t)(day.year % 100 * 10000 + day.month * 100 + day.day));
+    }
+    put_day_of_year(record + AG_ORIGINAL_SETTLEMENT_AT, c->settled);
+    put_digits(record + CONTEST_TRACE_AT, AG_TRACE_SIZE, c->item->trace);
+    put_day_of_year(record + CONTEST_SETTLEMENT_AT, c->item->day);
+    memcpy(record + CONTEST_REASON_AT, c->addenda + AG_REASON_AT + 1, AG_RETURN_REASON_SIZE);
+}
+
+enum sg_err contest_write(const struct contest *c, struct arena *a, struct transfer *out, char *why,
+                          size_t why_size)
+{
+    uint8_t *records = arena_room(a, PASSED_RECORDS_SIZE + ACH_RECORD_SIZE);
+    uint8_t *entry = records + ACH_RECORD_SIZE;
+    const char *fault = contest_fault(c);
+    if (fault != NULL) {
+        return text_fail(why, why_size, fault);
+    }
+    memset(records, ' ', PASSED_RECORDS_SIZE + ACH_RECORD_SIZE);
+    memcpy(entry, c->entry, ACH_RECORD_SIZE);
+    /* A trace number begins with the bank that has sent its entry. */
+    uint32_t sender = (uint32_t)(c->item->trace / ((uint64_t)TRACE_SEQUENCE_MAX + 1));
+    enum sg_err err = answer_of(c->settings, c->item, records, sender, a, out, why, why_size);
+    if (err == SG_OK) {
+        contest_header(c, records);
+        contest_addenda(c, entry + ACH_RECORD_SIZE);
+        out->originator = c->settings->shard.originators[0];
+        out->entry_description = trimmed(records + BH_DESCRIPTION_AT, BH_DESCRIPTION_SIZE);
+    }
+    return err;
 }

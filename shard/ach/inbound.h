@@ -29,6 +29,7 @@ struct ach_item {
     const char *why; /* One sentence without a name or account of anybody; a literal. */
 
     /* Of the batch. */
+    uint64_t batch_offset; /* Of its header in the file. */
     struct span sec, company_id;
     uint32_t odfi;      /* Eight digits. */
     struct day settled; /* Or, where the operator did not write it, the file's creation date; NONE. */

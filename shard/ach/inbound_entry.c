@@ -63,6 +63,7 @@ static void entry_fields(struct ach_inbound *r, struct ach_item *out)
     *out = (struct ach_item){
         .line = r->entry_line,
         .offset = r->entry_offset,
+        .batch_offset = r->batch_offset,
         .sec = inbound_text(r->header, ACH_BH_SEC),
         .company_id = inbound_text(r->header, ACH_BH_COMPANY_ID),
         .odfi = DIGITS(r->header, BH_ODFI, &odfi) ? (uint32_t)odfi : 0,

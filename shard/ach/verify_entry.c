@@ -264,10 +264,10 @@ static enum sg_err passed_entry(struct verifier *v)
     return err;
 }
 
-/* Our bank's answer to a return: the addenda says to which. */
+/* Our bank's answer to a return, or to the dishonor of its own: the addenda says to which. */
 static enum sg_err returned_addenda(struct verifier *v, const uint8_t *entry)
 {
-    static const char reasons[] = "R61R62R67R68R69R70";
+    static const char reasons[] = "R61R62R67R68R69R70R71R72R73R75R76R77";
     const uint8_t *record = verify_peek(v) == '7' ? verify_take(v, ACH_ADDENDA_AGAIN, '7') : NULL;
     bool is_known = false;
     if (record == NULL || entry[ED_ADDENDA_AT] != '1' || verify_peek(v) == '7') {
@@ -278,7 +278,7 @@ static enum sg_err returned_addenda(struct verifier *v, const uint8_t *entry)
         is_known = is_known || memcmp(record + AG_REASON_AT, reasons + i, AG_REASON_SIZE) == 0;
     }
     if (!is_known || !IS(record, AG_CODE, "99")) {
-        return verify_fail(v, "the reason is none for which our bank dishonors a return");
+        return verify_fail(v, "the reason is none for which our bank dishonors a return, or contests that");
     }
     if (memcmp(record + AG_TRACE_AT, entry + ED_TRACE_AT, ED_TRACE_SIZE) != 0 ||
         NUMBER(record, AG_ORIGINAL_TRACE) == 0 || NUMBER(record, AG_RETURN_TRACE) == 0) {

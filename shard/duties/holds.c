@@ -42,22 +42,25 @@ static void on_applied(void *owner, enum sg_err err, const struct command_result
     duty_wake(h->env, result->err == SG_OK ? DUTY_HOLDS | DUTY_UPLOADS | DUTY_OVERDUE : DUTY_HOLDS);
 }
 
-/* The one that ends first; index 0: none stands. */
-static enum sg_err read_first(struct holds *h, uint64_t *index, int64_t *expires_ms)
+/* The RELEASE for the hold that ends first; *expires_ms 0: none stands. */
+static enum sg_err read_first(struct holds *h, struct command *release, int64_t *expires_ms)
 {
     struct arena a = ARENA_INIT;
     struct duty_read r;
     struct hold_row *rows;
     size_t count = 0;
-    *index = 0;
+    uint64_t seq;
+    *expires_ms = 0;
     enum sg_err err = duty_read_begin(&r, h->env->kv, h->env->routing_number.n);
     if (err != SG_OK) {
         return err;
     }
-    err = state_holds(&r.rows, &a, &rows, &count);
+    err = state_first_held(&r.rows, &seq, expires_ms);
+    *release = (struct command){.kind = COMMAND_RELEASE, .release.payments = true};
+    err = err == SG_OK || err == SG_NOTFOUND ? state_holds(&r.rows, &a, &rows, &count) : err;
     for (size_t i = 0; err == SG_OK && i < count; i++) {
-        if (*index == 0 || rows[i].expires_ms < *expires_ms) {
-            *index = rows[i].index;
+        if (*expires_ms == 0 || rows[i].expires_ms < *expires_ms) {
+            *release = (struct command){.kind = COMMAND_RELEASE, .release.expired = rows[i].index};
             *expires_ms = rows[i].expires_ms;
         }
     }
@@ -71,17 +74,17 @@ void holds_look(struct holds *h)
 {
     struct duty_env *e = h->env;
     const char *why = NULL;
-    uint64_t index = 0;
+    struct command c;
     int64_t expires_ms = 0;
     if (!e->is_ready || h->busy) {
         return;
     }
-    enum sg_err err = read_first(h, &index, &expires_ms);
+    enum sg_err err = read_first(h, &c, &expires_ms);
     if (err != SG_OK) {
         try_again(h, sg_err_text(err));
         return;
     }
-    if (index == 0) {
+    if (expires_ms == 0) {
         loop_cancel(e->loop, &h->timer);
         return;
     }
@@ -91,7 +94,6 @@ void holds_look(struct holds *h)
                    left_ms > 0 && left_ms < WINDOW_LOOK_MS ? (uint64_t)left_ms : WINDOW_LOOK_MS);
         return;
     }
-    struct command c = {.kind = COMMAND_RELEASE, .release.expired = index};
     h->busy = true;
     duty_propose(e, &c, on_applied, h);
 }

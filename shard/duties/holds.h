@@ -1,6 +1,6 @@
 /* Holds end when their time is over (shard/state/hold.h). Private to shard/.
  *
- * As ready leader, by a clock that the others confirm: a RELEASE that names the hold. apply looks at the
+ * As ready leader, by a clock that the others confirm: a RELEASE that names the hold, or that asks for payments. apply looks at the
  * time that this command says, and at nobody's clock. */
 #ifndef SHARD_DUTIES_HOLDS_H
 #define SHARD_DUTIES_HOLDS_H

@@ -6,6 +6,7 @@
 #include "shard/ach/order.h"
 #include "shard/ach/stream.h"
 #include "shard/ach/window.h"
+#include "shard/state/reversal.h"
 
 /* A forecast, of which the last one is kept: payments come in thousands, and most of them go when
  * the one before does. */
@@ -43,12 +44,42 @@ static bool is_past_same_day(const struct submitter *q, const struct transfer *t
     return t->effective_date.n <= today.n && now_ms > window_same_day_until_ms(&d->s.shard, d->zone, today);
 }
 
+/* t as it goes behind its prenote: dated by the day on which the prenote has settled, or will. false: nobody can tell, as
+ * the prenote is held. */
+static bool date_behind_prenote(struct submitter *q, struct arena *a, struct transfer *t)
+{
+    struct duty_read r;
+    struct transfer_row row;
+    struct transfer prenote;
+    struct forecast f;
+    if (duty_read_begin(&r, q->env->kv, q->env->routing_number.n) != SG_OK) {
+        return false;
+    }
+    enum sg_err err = state_transfer_by_id(&r.rows, t->after_prenote, a, &row);
+    duty_read_end(&r);
+    if (err == SG_OK && row.state == TRANSFER_PENDING) {
+        err = transfer_decode(row.encoded, a, &prenote);
+        err = err == SG_OK ? ask(q, &prenote, &f) : err;
+        row.state = TRANSFER_SEALED;
+        row.effective = err == SG_OK ? f.effective.day : DAY_NONE;
+    }
+    return err == SG_OK && row.state == TRANSFER_SEALED && reversal_is_due(&q->env->settings->s, &row, t);
+}
+
 unsigned note_outlook(struct submitter *q, const struct transfer *t, struct arena *a, struct submit_result *r)
 {
     const struct duty_settings *d = q->env->settings;
     struct forecast f;
-    if (d->zone == NULL || t->after_prenote.n > 0) {
+    struct transfer dated;
+    if (d->zone == NULL) {
         return 0;
+    }
+    if (t->after_prenote.n > 0) {
+        dated = *t;
+        t = &dated;
+        if (d->s.shard.windows_count == 0 || !date_behind_prenote(q, a, &dated)) {
+            return 0;
+        }
     }
     bool is_known =
         d->s.shard.windows_count > 0 && ask(q, t, &f) == SG_OK && duty_time_is_sane(f.window.close_ms);

@@ -50,7 +50,12 @@ static enum sg_err add_holds(struct attention_list *l)
         (void)span_cstr(h[i].by, by, sizeof by);
         (void)span_cstr(h[i].reason, reason, sizeof reason);
         (void)time_text(h[i].expires_ms, until);
-        if (h[i].is_shard && h[i].streams_count > 0) {
+        if (h[i].file != 0) {
+            add(l, "hold", NULL,
+                "file %" PRIu64 " stays here until %s, held by %s: 'shardgate files release %" PRIu64
+                " --shard %s' ends it: %s",
+                h[i].file, until, by[0] != '\0' ? by : "nobody known", h[i].file, aba, reason);
+        } else if (h[i].is_shard && h[i].streams_count > 0) {
             add(l, "hold", NULL,
                 "nothing of stream " SPAN_FMT
                 " goes to the bank until %s, held by %s: 'shardgate shards release "
@@ -72,6 +77,23 @@ static enum sg_err add_holds(struct attention_list *l)
         }
     }
     return err;
+}
+
+/* Payments that a person holds go by themselves: status says so beforehand. */
+static enum sg_err add_held_payments(struct attention_list *l)
+{
+    char aba[ABA_TEXT_SIZE];
+    char until[TIME_TEXT_SIZE];
+    uint64_t seq;
+    int64_t until_ms;
+    enum sg_err err = state_first_held(l->rows, &seq, &until_ms);
+    if (err == SG_OK) {
+        add(l, "hold", NULL,
+            "payments are held for a time, the first until %s: 'shardgate transfers list %s --state held' "
+            "shows them",
+            time_text(until_ms, until), aba_text((struct aba){(uint32_t)l->rows->group}, aba));
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
 }
 
 /* By add_holds(). */
@@ -257,6 +279,9 @@ enum sg_err state_attention(struct rows *r, const struct file_row *files, size_t
 {
     struct attention_list l = {.rows = r, .arena = a, .now_ms = now_ms, .found = BYTES_NONE};
     enum sg_err err = add_holds(&l);
+    if (err == SG_OK) {
+        err = add_held_payments(&l);
+    }
     if (err == SG_OK) {
         err = add_modifiers(&l);
     }

@@ -55,12 +55,23 @@ static enum sg_err find_window(struct apply *a, const struct transfer_row *row, 
     return err;
 }
 
+/* When the payment's hold ends by itself; 0: never. The caller stores the row. */
+static enum sg_err set_end(struct apply *a, struct transfer_row *row, int64_t until_ms)
+{
+    enum sg_err err =
+        row->held_until_ms == 0 ? SG_OK : store_unmark(a->rows, key_held_until(row->held_until_ms, row->seq));
+    row->held_until_ms = until_ms;
+    return err != SG_OK || until_ms == 0 ? err
+                                         : store_mark(a->rows, key_held_until(until_ms, row->seq), SPAN_NONE);
+}
+
 /* One that is in no file goes from one state to the next; what else changes stands in row already. */
 static enum sg_err move(struct apply *a, struct transfer_row *row, enum transfer_state to)
 {
     struct transfer t;
     enum transfer_state from = row->state;
     enum sg_err err = store_content(a->rows, row, a->arena, &t);
+    err = err == SG_OK && from == TRANSFER_HELD ? set_end(a, row, 0) : err;
     if (err != SG_OK) {
         return err;
     }
@@ -192,22 +203,56 @@ enum sg_err apply_cancel(struct apply *a)
 
 /* --- Held, let go, refused ----------------------------------------------------------- */
 
-static enum sg_err keep(struct apply *a, struct transfer_row *row, struct span id, struct span reason)
+static enum sg_err tell_held(struct apply *a, const struct transfer_row *row, struct span id)
+{
+    char until[TIME_TEXT_SIZE];
+    return apply_event(
+        a, "transfer.held", id,
+        EVENT_FIELDS(event_span("reason", row->held_why),
+                     event_text("until", row->held_until_ms == 0 ? "" : time_text(row->held_until_ms, until)),
+                     event_span("by", a->command->by), apply_traced(a, row)));
+}
+
+static enum sg_err keep(struct apply *a, struct transfer_row *row, struct span id, struct span reason,
+                        int64_t until_ms)
 {
     row->held_index = a->index;
     row->held_why = reason;
-    enum sg_err err = move(a, row, TRANSFER_HELD);
-    return err != SG_OK ? err
-                        : apply_event(a, "transfer.held", id,
-                                      EVENT_FIELDS(event_span("reason", reason),
-                                                   event_span("by", a->command->by), apply_traced(a, row)));
+    enum sg_err err = set_end(a, row, until_ms);
+    err = err == SG_OK ? move(a, row, TRANSFER_HELD) : err;
+    return err == SG_OK ? tell_held(a, row, id) : err;
+}
+
+/* The end that a SCREEN asks for; 0: none. */
+static int64_t end_of(const struct command *c)
+{
+    return c->screen.for_ms == 0 ? 0 : c->time_ms + c->screen.for_ms;
 }
 
 static enum sg_err hold(struct apply *a, struct transfer_row *row, struct span reason)
 {
     bool taken = false;
     enum sg_err err = refuse_taken(a, row, &taken);
-    return err != SG_OK || taken ? err : keep(a, row, a->command->screen.id, reason);
+    return err != SG_OK || taken ? err : keep(a, row, a->command->screen.id, reason, end_of(a->command));
+}
+
+/* A second hold can make the first one longer, and never shorter: to end a hold sooner is a release, which may need a second
+ * person. So what a rule, a limit or the screening holds never goes by the clock. */
+static enum sg_err hold_again(struct apply *a, struct transfer_row *row, struct span reason)
+{
+    char until[TIME_TEXT_SIZE];
+    int64_t until_ms = end_of(a->command);
+    if (row->held_until_ms == 0) {
+        return apply_same(a, "%s already, at log index %llu, until a person decides",
+                          transfer_state_name(row->state), (unsigned long long)row->held_index);
+    }
+    if (until_ms != 0 && until_ms <= row->held_until_ms) {
+        return apply_same(a, "held for longer already, until %s", time_text(row->held_until_ms, until));
+    }
+    row->held_why = reason;
+    enum sg_err err = set_end(a, row, until_ms);
+    err = err == SG_OK ? store_put_transfer(a->rows, row, &a->scratch) : err;
+    return err == SG_OK ? tell_held(a, row, a->command->screen.id) : err;
 }
 
 enum sg_err apply_keep(struct apply *a, struct transfer_row *row, struct span why)
@@ -215,16 +260,65 @@ enum sg_err apply_keep(struct apply *a, struct transfer_row *row, struct span wh
     struct transfer t;
     enum sg_err err = store_content(a->rows, row, a->arena, &t);
     if (err != SG_OK || row->state == TRANSFER_PENDING) {
-        return err != SG_OK ? err : keep(a, row, t.id, why);
+        return err != SG_OK ? err : keep(a, row, t.id, why, 0);
     }
     CHECK(transfer_is_kept(row->state));
     row->held_index = a->index; /* What somebody proposed before to let it go is not approved any more. */
     row->held_why = why;
-    err = store_put_transfer(a->rows, row, &a->scratch);
-    return err != SG_OK ? err
-                        : apply_event(a, "transfer.held", t.id,
-                                      EVENT_FIELDS(event_span("reason", why),
-                                                   event_span("by", a->command->by), apply_traced(a, row)));
+    err = set_end(a, row, 0);
+    err = err == SG_OK ? store_put_transfer(a->rows, row, &a->scratch) : err;
+    return err == SG_OK ? tell_held(a, row, t.id) : err;
+}
+
+enum sg_err state_first_held(struct rows *r, uint64_t *seq, int64_t *until_ms)
+{
+    struct state_key table = key_table(TABLE_HELD_UNTIL);
+    struct kv_cursor c;
+    rows_cursor(r, &c, key_span(&table));
+    enum sg_err err = kv_next(&c);
+    struct span key = err == SG_OK ? rows_key(&c) : SPAN_NONE;
+    if (err == SG_OK && (key.n != 17 || (int64_t)be64_get(key.p + 1) <= 0)) {
+        err = kv_corrupt(r->kv, KV_STATE, c.key, "no end of a hold");
+    } else if (err == SG_OK) {
+        *until_ms = (int64_t)be64_get(key.p + 1);
+        *seq = be64_get(key.p + 9);
+    }
+    kv_cursor_release(&c);
+    return err;
+}
+
+/* The clock is that of the leader's command. It vouches for no receiver, as a person's release does. */
+enum sg_err apply_holds_over(struct apply *a)
+{
+    uint64_t seq = 0;
+    int64_t until_ms = 0;
+    unsigned count = 0;
+    enum sg_err err = SG_OK;
+    while (count < HOLDS_ENDED_MAX && (err = state_first_held(a->rows, &seq, &until_ms)) == SG_OK &&
+           (until_ms <= a->command->time_ms || FAULT_BUG("hold-ends-early"))) {
+        struct transfer_row row;
+        struct transfer t;
+        struct state_key key = key_held_until(until_ms, seq);
+        err = store_must(a->rows, &key, store_get_transfer(a->rows, seq, a->arena, &row));
+        if (err == SG_OK && (row.state != TRANSFER_HELD || row.held_until_ms != until_ms)) {
+            return store_corrupt(a->rows, &key, "its transfer is not held until then");
+        }
+        row.released_index = a->index;
+        err = err == SG_OK ? store_content(a->rows, &row, a->arena, &t) : err;
+        err = err == SG_OK ? move(a, &row, TRANSFER_PENDING) : err;
+        if (err == SG_OK) {
+            err = apply_event(a, "transfer.released", t.id,
+                              EVENT_FIELDS(event_number("expired", row.held_index), apply_traced(a, &row)));
+        }
+        if (err != SG_OK) {
+            return err;
+        }
+        count++;
+    }
+    if (err != SG_OK && err != SG_NOTFOUND) {
+        return err;
+    }
+    return count > 0 ? SG_OK : apply_refuse(a, SG_CONFLICT, "there is no payment whose hold is over");
 }
 
 /* One that was set aside is judged anew, as if it came today. What that can't see, the next window's trial does. */
@@ -290,11 +384,7 @@ static enum sg_err decide_held(struct apply *a, struct transfer_row *row, struct
 {
     switch (a->command->screen.verdict) {
     case SCREEN_HOLD:
-        if (a->command->screen.is_answer) {
-            return keep_held(a, row, reason);
-        }
-        return apply_same(a, "%s already, at log index %llu", transfer_state_name(row->state),
-                          (unsigned long long)row->held_index);
+        return a->command->screen.is_answer ? keep_held(a, row, reason) : hold_again(a, row, reason);
     case SCREEN_RELEASE:
         return release(a, row, reason);
     case SCREEN_REFUSE:

@@ -6,6 +6,7 @@
 
 #include "shard/ach/calendar.h"
 #include "shard/ach/dishonor.h"
+#include "shard/ach/records.h"
 #include "shard/state/requeue.h"
 #include "shard/state/returns.h"
 
@@ -26,6 +27,12 @@ static enum sg_err is_dishonored(struct rows *r, const struct item_row *item, st
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
+/* The answer to a return is a dishonor, and the answer to a dishonor a contest. */
+static bool is_contest(const struct item_row *item)
+{
+    return item->item.kind == ITEM_DISHONORED;
+}
+
 /* The operator writes on which day a return has settled; else it is the day on which we heard of it. */
 static struct day settled_day(const struct item_row *item)
 {
@@ -34,7 +41,8 @@ static struct day settled_day(const struct item_row *item)
 
 static struct day last_day(const struct settings *s, const struct item_row *item)
 {
-    return calendar_next(&s->calendar, settled_day(item), DISHONOR_BANKING_DAYS);
+    return calendar_next(&s->calendar, settled_day(item),
+                         is_contest(item) ? CONTEST_BANKING_DAYS : DISHONOR_BANKING_DAYS);
 }
 
 enum sg_err dishonor_is_late(struct rows *r, const struct settings *s, uint64_t number, struct day closes,
@@ -59,11 +67,11 @@ static const char *time_fault(struct apply *a, const struct settings *s, const s
     if (leaves <= (uint32_t)limit.n) {
         return NULL;
     }
-    return arena_printf(
-        a->arena,
-        "too late: the return settled on %s and could be dishonored until %s, and the next window "
-        "closes behind that: your bank must settle it with the receiving one",
-        day_text(settled_day(item), settled), day_text(limit, last));
+    return arena_printf(a->arena,
+                        "too late: the %s settled on %s and could be %s until %s, and the next window "
+                        "closes behind that: your bank must settle it with the other one",
+                        is_contest(item) ? "dishonor" : "return", day_text(settled_day(item), settled),
+                        is_contest(item) ? "contested" : "dishonored", day_text(limit, last));
 }
 
 enum sg_err dishonor_judge(struct apply *a, const struct settings *s, const struct transfer *t,
@@ -78,12 +86,12 @@ enum sg_err dishonor_judge(struct apply *a, const struct settings *s, const stru
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     err = is_dishonored(a->rows, item, a->arena, &before, &is_done);
-    if (t->sec != SEC_DISHONOR || item->item.kind != ITEM_RETURN || item->item.amount.n != t->amount.n ||
-        item->item.side != t->side) {
+    if (t->sec != SEC_DISHONOR || (item->item.kind != ITEM_RETURN && !is_contest(item)) ||
+        item->item.amount.n != t->amount.n || item->item.side != t->side) {
         *why = "dishonors: this is not what the return says";
     } else if (is_done) {
-        *why = arena_printf(a->arena, "it is dishonored already, by what was accepted at log index %" PRIu64,
-                            before.index);
+        *why = arena_printf(a->arena, "it is %s already, by what was accepted at log index %" PRIu64,
+                            is_contest(item) ? "contested" : "dishonored", before.index);
     } else {
         *why = time_fault(a, s, item);
     }
@@ -121,21 +129,59 @@ static enum sg_err payment_of(struct rows *r, const struct command_item *i, stru
     return err == SG_OK ? state_settings_of_file(r, &f.seal, 0, a, s) : err;
 }
 
+/* The first of these records, as a whole one: it may lack its line end, and the blanks before that. */
+static struct span take_record(struct span data, uint8_t out[ACH_RECORD_SIZE])
+{
+    size_t n = 0;
+    while (n < data.n && n < ACH_RECORD_SIZE && data.p[n] != '\r' && data.p[n] != '\n') {
+        out[n] = data.p[n];
+        n++;
+    }
+    memset(out + n, ' ', ACH_RECORD_SIZE - n);
+    while (n < data.n && (data.p[n] == '\r' || data.p[n] == '\n')) {
+        n++;
+    }
+    return span_of(data.p + n, data.n - n);
+}
+
+/* SG_EXISTS: out answers the item already. */
+static enum sg_err find_answer(struct rows *r, const struct item_row *item, struct arena *a,
+                               struct transfer *out)
+{
+    struct transfer_row before = {.seq = 0};
+    bool is_done = false;
+    enum sg_err err = is_dishonored(r, item, a, &before, &is_done);
+    if (err != SG_OK || !is_done) {
+        return err;
+    }
+    return transfer_decode(before.encoded, a, out) == SG_OK ? SG_EXISTS : SG_CORRUPT;
+}
+
+/* Two who ask at once ask for the same id. An answer that was cancelled has used its own. */
+static void name_answer(const struct item_row *item, struct arena *a, struct transfer *out)
+{
+    const char *what = is_contest(item) ? "contest" : "dishonor";
+    out->dishonors = item->number;
+    out->id = span_str(item->dishonored_by == 0 ? arena_printf(a, "%s-%" PRIu64, what, item->number)
+                                                : arena_printf(a, "%s-%" PRIu64 "-%" PRIu64, what,
+                                                               item->number, item->dishonored_by));
+}
+
 enum sg_err state_dishonor(struct rows *r, uint64_t number, struct span code, struct span text,
                            struct arena *a, struct transfer *out, char *why, size_t why_size)
 {
     struct item_row item;
-    struct transfer_row before = {.seq = 0};
     struct transfer payment;
     struct settings settings;
     struct bytes records = BYTES_NONE;
-    bool is_done = false;
     enum sg_err err = state_item(r, number, a, &item);
     if (err == SG_NOTFOUND || (err == SG_OK && item.item.kind != ITEM_RETURN)) {
         return fail(why, why_size,
                     err == SG_OK && item.item.kind == ITEM_CONTESTED
                         ? "the receiving bank has contested it, which ends it here: your bank must settle it "
                           "with that"
+                    : err == SG_OK && is_contest(&item)
+                        ? "this is a dishonor: 'shardgate returns contest' answers it"
                         : "this is no return: 'shardgate returns list' tells their numbers");
     }
     err = err == SG_OK ? payment_of(r, &item.item, a, &payment, &settings) : err;
@@ -146,31 +192,79 @@ enum sg_err state_dishonor(struct rows *r, uint64_t number, struct span code, st
     if (err == SG_NOTFOUND) {
         return fail(why, why_size, "the bytes of its inbound file are gone: have your bank dishonor it");
     }
-    err = err == SG_OK ? is_dishonored(r, &item, a, &before, &is_done) : err;
-    if (err == SG_OK && is_done) {
-        bytes_release(&records);
-        *out = (struct transfer){.dishonors = number};
-        return transfer_decode(before.encoded, a, out) == SG_OK ? SG_EXISTS : SG_CORRUPT;
-    }
+    err = err == SG_OK ? find_answer(r, &item, a, out) : err;
     if (err == SG_OK) {
-        const uint8_t *end = memchr(records.p, '\n', records.n);
-        size_t n = end != NULL ? (size_t)(end - records.p) : records.n;
-        n -= n > 0 && records.p[n - 1] == '\r' ? 1 : 0;
+        uint8_t entry[ACH_RECORD_SIZE];
+        (void)take_record(span_bytes(&records), entry);
         const struct dishonor d = {.settings = &settings,
                                    .payment = &payment,
                                    .item = &item.item,
-                                   .entry = span_of(records.p, n),
+                                   .entry = span_of(entry, sizeof entry),
                                    .code = code,
                                    .text = text};
         err = dishonor_write(&d, a, out, why, why_size);
     }
     if (err == SG_OK) {
-        out->dishonors =
-            number; /* Who asks twice at once asks for the same id. One that was cancelled has used its own. */
-        out->id = span_str(item.dishonored_by == 0 ? arena_printf(a, "dishonor-%" PRIu64, number)
-                                                   : arena_printf(a, "dishonor-%" PRIu64 "-%" PRIu64, number,
-                                                                  item.dishonored_by));
+        name_answer(&item, a, out);
     }
     bytes_release(&records);
+    return err;
+}
+
+/* The item's batch header, entry and addenda. SG_NOTFOUND: the bytes of its file are gone. */
+static enum sg_err read_dishonor(struct rows *r, const struct item_row *item, uint8_t out[3][ACH_RECORD_SIZE])
+{
+    struct bytes data = BYTES_NONE;
+    enum sg_err err = items_records_at(r, item, item->item.batch_offset, &data);
+    if (err == SG_OK) {
+        (void)take_record(span_bytes(&data), out[0]);
+        err = state_item_records(r, item, &data);
+    }
+    if (err == SG_OK) {
+        (void)take_record(take_record(span_bytes(&data), out[1]), out[2]);
+    }
+    bytes_release(&data);
+    return err;
+}
+
+enum sg_err state_contest(struct rows *r, uint64_t number, struct span code, struct day settled,
+                          struct day returned, struct arena *a, struct transfer *out, char *why,
+                          size_t why_size)
+{
+    struct item_row item;
+    struct settings settings;
+    uint8_t records[3][ACH_RECORD_SIZE];
+    enum sg_err err = state_item(r, number, a, &item);
+    if (err == SG_NOTFOUND || (err == SG_OK && !is_contest(&item))) {
+        return fail(
+            why, why_size,
+            "this is no dishonor of a return that our bank has made: 'shardgate exceptions list' shows "
+            "those as kind dishonored");
+    }
+    err = err == SG_OK ? find_answer(r, &item, a, out) : err;
+    err = err == SG_OK ? state_settings(r, 0, a, &settings) : err;
+    err = err == SG_OK ? read_dishonor(r, &item, records) : err;
+    if (err == SG_NOTFOUND) {
+        return fail(why, why_size, "the bytes of its inbound file are gone: have your bank contest it");
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    if (records[0][0] != '5' || memcmp(records[2], "799", 3) != 0) {
+        return fail(why, why_size,
+                    "its records are not those of a dishonor alone: have your bank contest it");
+    }
+    const struct contest c = {.settings = &settings,
+                              .item = &item.item,
+                              .header = records[0],
+                              .entry = records[1],
+                              .addenda = records[2],
+                              .code = code,
+                              .settled = settled,
+                              .returned = returned};
+    err = contest_write(&c, a, out, why, why_size);
+    if (err == SG_OK) {
+        name_answer(&item, a, out);
+    }
     return err;
 }

@@ -12,8 +12,10 @@ static const struct {
     {"transfer.accepted",
      "{count#} transfers accepted: debit {debit$}, credit {credit$}[held?; {held#} are held]"},
     {"transfer.cancelled", "cancelled before its window closed[reason?: {reason}]"},
-    {"transfer.held", "it goes into no file until it is let go: {reason}[by?, by {by}]"},
-    {"transfer.released", "the next window takes it[reason?: {reason}][by?, by {by}]"},
+    {"transfer.held",
+     "it goes into no file until it is let go[until?, or until {until}]: {reason}[by?, by {by}]"},
+    {"transfer.released",
+     "[expired?the time of its hold is over: ]the next window takes it[reason?: {reason}][by?, by {by}]"},
     {"transfer.refused", "it was held, and will not go: {reason}[by?, by {by}]"},
     {"transfer.quarantined", "set aside, as no file can be made with it: [field?{field}: ]{reason} (rule "
                              "{rule}); release it when that is mended, "
@@ -34,6 +36,9 @@ static const struct {
     {"shard.held", "nothing goes to the bank until {until}[by?, by {by}]: {reason}"},
     {"shard.released",
      "[expired?the time of its hold is over: ]files go to the bank again[reason?: {reason}][by?, by {by}]"},
+    {"file.held", "it stays here until {until}[by?, by {by}]: {reason}"},
+    {"file.released",
+     "[expired?the time of its hold is over: ]a person holds it no more[reason?: {reason}][by?, by {by}]"},
     {"window.sealed", "{entries#} entries in {files#} files: debit {debit$}, credit {credit$}"},
     {"file.sealed",
      "file {file#} of window {window} by {by}: {entries#} entries, debit {debit$}, credit {credit$}"},

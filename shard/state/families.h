@@ -51,6 +51,8 @@ MUST_USE enum sg_err apply_expire(struct apply *a);
 /* A transfer that waits is kept out of files until a person lets it go, also one that a closed window has: of a
  * shard that no leader has (recover.c). */
 MUST_USE enum sg_err apply_keep(struct apply *a, struct transfer_row *row, struct span why);
+/* Of a RELEASE: up to HOLDS_ENDED_MAX payments whose holds are over are pending again. */
+MUST_USE enum sg_err apply_holds_over(struct apply *a);
 /* What an effect leaves beside its own rows: counters, ledger. before: the counters without it. */
 MUST_USE enum sg_err apply_settle(struct apply *a, const struct counters_row *before);
 /* CLAIM to ALERT, PUSHING to PROMISE. */

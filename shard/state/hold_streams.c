@@ -1,5 +1,6 @@
 #include "shard/state/hold_streams.h"
 
+#include "proto/base/fault.h"
 #include "shard/ach/stream.h"
 
 static bool is_among(const struct hold_row *h, struct span stream)
@@ -12,9 +13,12 @@ static bool is_among(const struct hold_row *h, struct span stream)
     return false;
 }
 
-bool hold_is_about(const struct hold_row *h, struct span stream)
+bool hold_is_about(const struct hold_row *h, const struct file_row *f)
 {
-    return h->is_shard && (h->streams_count == 0 || is_among(h, stream));
+    if (h->file != 0) {
+        return (h->file == f->seal.file || h->file == f->totals_of) && !FAULT_BUG("file-hold-overlooked");
+    }
+    return h->is_shard && (h->streams_count == 0 || is_among(h, f->seal.stream));
 }
 
 /* Whose payments it has waited for so far. */

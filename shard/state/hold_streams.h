@@ -8,8 +8,8 @@
 
 #include "shard/state/effect.h"
 
-/* Is the shard's hold h about files of this stream? */
-bool hold_is_about(const struct hold_row *h, struct span stream);
+/* Is the shard's hold h about this file? */
+bool hold_is_about(const struct hold_row *h, const struct file_row *f);
 
 /* h waits for a window that never closes: it waits for those with its payments from now on, which go by the settings
  * `after` and went by `before`. What was of no stream, or of one that is gone, may be in any. */

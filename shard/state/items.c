@@ -61,6 +61,11 @@ enum sg_err state_items_page(struct rows *r, struct page *page, enum item_list l
 
 enum sg_err state_item_records(struct rows *r, const struct item_row *item, struct bytes *out)
 {
+    return items_records_at(r, item, item->item.offset, out);
+}
+
+enum sg_err items_records_at(struct rows *r, const struct item_row *item, uint64_t offset, struct bytes *out)
+{
     struct inbound_row f;
     struct arena arena = ARENA_INIT;
     size_t wanted = (size_t)2 * (ACH_RECORD_SIZE + 2);
@@ -68,7 +73,7 @@ enum sg_err state_item_records(struct rows *r, const struct item_row *item, stru
     bytes_clear(out);
     for (size_t before = 1; err == SG_OK && out->n < wanted && out->n != before;) {
         before = out->n;
-        err = state_inbound_read(r, &f, item->item.offset + out->n, out);
+        err = state_inbound_read(r, &f, offset + out->n, out);
     }
     out->n = out->n < wanted ? out->n : wanted;
     arena_release(&arena);

@@ -83,6 +83,14 @@ struct state_key key_former(uint64_t seq, uint64_t file)
     return k;
 }
 
+struct state_key key_held_until(int64_t until_ms, uint64_t seq)
+{
+    CHECK(until_ms > 0);
+    struct state_key k = key_number(TABLE_HELD_UNTIL, (uint64_t)until_ms);
+    add_u64(&k, seq);
+    return k;
+}
+
 struct state_key key_link(uint64_t file, uint64_t other)
 {
     struct state_key k = key_number(TABLE_LINKS, file);

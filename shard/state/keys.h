@@ -36,6 +36,7 @@
  *                                     their rows say that they are in it
  *   0x1c   name                       hook_row: how far a receiver of events is
  *   0x1d   tag(16) of a transfer id  cancelled(1) file(8): it was removed after its retention; for ever (tag.h)
+ *   0x1e   time(8) seq(8)             empty: the hold of this transfer ends by itself then
  *   0x28   stream                     count(8) debit(8) credit(8): what was accepted for it and is pending
  *   0x30   number(8)                  inbound_row: a file that came from the bank
  *   0x31   number(8) bytes before(8)  a piece of it: key(4), 0: in clear, and the bytes (inbound.h)
@@ -91,6 +92,7 @@ enum state_table {
     TABLE_ABANDONED,
     TABLE_HOOKS,
     TABLE_TAGS,
+    TABLE_HELD_UNTIL,
     TABLE_WAITING = 0x28,
     TABLE_INBOUND = 0x30,
     TABLE_INBOUND_PIECES,
@@ -156,6 +158,7 @@ struct state_key key_members(uint64_t file, uint64_t first);
 struct state_key key_piece(uint64_t file, uint64_t from);
 /* file 0: the prefix of all of a payment. */
 struct state_key key_former(uint64_t seq, uint64_t file);
+struct state_key key_held_until(int64_t until_ms, uint64_t seq);
 struct state_key key_link(uint64_t file, uint64_t other);
 struct state_key key_inbound_piece(uint64_t number, uint64_t from);
 struct state_key key_inbound_name(struct span dir, struct span name);

@@ -73,10 +73,9 @@ static enum sg_err is_in_vain(struct rows *r, const struct settings *s, const st
     } else if (original->changed != 0 && t->after_prenote.n > 0) {
         (void)snprintf(why, WHY_SIZE, "after_prenote: cancel this; %s", REVERSAL_PRENOTE_CHANGED);
     } else if (is_late) {
-        (void)snprintf(
-            why, WHY_SIZE,
-            "dishonors: the five banking days for it are over: cancel it, and have your bank settle "
-            "the return with the receiving one");
+        (void)snprintf(why, WHY_SIZE,
+                       "dishonors: the banking days for it are over: cancel it, and have your bank settle "
+                       "the return with the other one");
     } else {
         *in_vain = false;
     }

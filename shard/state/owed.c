@@ -81,8 +81,9 @@ char *owed_text(const struct owed *o, char out[OWED_TEXT_SIZE])
     if (o->file != 0) {
         (void)snprintf(what, sizeof what, "file %" PRIu64 " of ", o->file);
     }
-    (void)snprintf(out, OWED_TEXT_SIZE, "%swindow %s/%s is overdue: it should be at the bank by %s and is %s",
-                   what, day_text(o->window.day, day), o->window.name, time_text(o->by_ms, time),
+    (void)snprintf(out, OWED_TEXT_SIZE,
+                   "%swindow %s/%s is overdue (upload_late): it should be at the bank by %s and is %s", what,
+                   day_text(o->window.day, day), o->window.name, time_text(o->by_ms, time),
                    o->file == 0 ? "not all in files yet" : file_state_name(o->state));
     return out;
 }

@@ -19,6 +19,10 @@ static bool is_harmless(struct span why)
 
 const char *item_advice(const struct item_row *item)
 {
+    if (item->item.kind == ITEM_DISHONORED && item->fault != ITEM_FAULT_NONE) {
+        return "if our bank's return was right, insist within two banking days ('returns contest'); else "
+               "book it by hand";
+    }
     switch (item->fault) {
     case ITEM_FAULT_UNREADABLE:
         return is_harmless(item->item.why) ? "nothing is to be booked: ask the bank to mend its files, or "

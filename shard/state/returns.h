@@ -49,6 +49,9 @@ MUST_USE enum sg_err state_items_page(struct rows *r, struct page *page, enum it
 /* The records of one in its file: the entry and its addenda, each 94 characters, or what stands there. SG_NOTFOUND: the
  * file's bytes are gone; SG_NOKEY. */
 MUST_USE enum sg_err state_item_records(struct rows *r, const struct item_row *item, struct bytes *out);
+/* The same of two records at another place of its file. */
+MUST_USE enum sg_err items_records_at(struct rows *r, const struct item_row *item, uint64_t offset,
+                                      struct bytes *out);
 /* What a person can do about an exception: one sentence. */
 const char *item_advice(const struct item_row *item);
 
@@ -58,6 +61,10 @@ const char *item_advice(const struct item_row *item);
  * SG_EXISTS: out has, or will. SG_INVALID: why, for a person. SG_NOKEY. */
 MUST_USE enum sg_err state_dishonor(struct rows *r, uint64_t item, struct span code, struct span text,
                                     struct arena *a, struct transfer *out, char *why, size_t why_size);
+/* The same, so that our bank contests a dishonor. settled, returned: as in struct contest (shard/ach/dishonor.h). */
+MUST_USE enum sg_err state_contest(struct rows *r, uint64_t item, struct span code, struct day settled,
+                                   struct day returned, struct arena *a, struct transfer *out, char *why,
+                                   size_t why_size);
 
 /* --- What goes (retention.c) -------------------------------------------------------------------------- */
 

@@ -220,6 +220,7 @@ static struct command_item item_of(const struct ach_item *item, struct arena *a)
         .original_trace = is_entry ? item->trace : item->original_trace,
         .trace = item->trace,
         .return_trace = item->return_trace,
+        .batch_offset = item->kind == ITEM_DISHONORED ? item->batch_offset : 0,
         .amount = item->amount,
         .side = item->side,
         .rdfi = is_entry ? item->rdfi : item->original_rdfi,

@@ -195,7 +195,9 @@ static inline bool file_is_held_with_window(const struct file_row *f)
 
 /* All that stand, oldest first. */
 MUST_USE enum sg_err state_holds(struct rows *r, struct arena *a, struct hold_row **out, size_t *count);
-/* Must this file wait because its shard is on hold? Not one that may reach the bank already. */
+/* The payment whose hold ends first, and when (Unix time). SG_NOTFOUND: no hold of a payment has an end. */
+MUST_USE enum sg_err state_first_held(struct rows *r, uint64_t *seq, int64_t *until_ms);
+/* Must this file wait because a person holds it, or its shard? Not one that may reach the bank already. */
 MUST_USE enum sg_err state_file_is_held(struct rows *r, const struct file_row *f, bool *held);
 
 /* --- Screening ------------------------------------------------------------------------------ */

@@ -174,6 +174,12 @@ static const char *uploaded_note(const struct file_row *f)
     check_failed(__FILE__, __LINE__, "a decoded row has a resolve");
 }
 
+static enum sg_err file_ended(struct apply *a, struct file_row *f)
+{
+    enum sg_err err = hold_file_ended(a, f);
+    return err == SG_OK ? partner_ended(a, f) : err;
+}
+
 static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
 {
     uint64_t number = a->command->file.attempt;
@@ -208,7 +214,7 @@ static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
     err = apply_event(a, "file.uploaded", f->seal.name,
                       EVENT_FIELDS(event_number("attempt", number), event_span("by", a->command->node),
                                    event_number(note, 1)));
-    return err == SG_OK ? partner_ended(a, f) : err;
+    return err == SG_OK ? file_ended(a, f) : err;
 }
 
 /* --- The end of a file that never reached the bank --------------------------------- */
@@ -229,7 +235,7 @@ enum sg_err file_abandon(struct apply *a, struct file_row *f, const char *note)
     err = apply_event(a, "file.abandoned", f->seal.name,
                       EVENT_FIELDS(event_number("entries", f->seal.totals.entries),
                                    event_span("reason", f->reason), event_number(note, 1)));
-    return err == SG_OK ? partner_ended(a, f) : err;
+    return err == SG_OK ? file_ended(a, f) : err;
 }
 
 /* The operator has looked at the bank: what it has is not our copy. */
@@ -245,7 +251,7 @@ static enum sg_err resolve_uploaded(struct apply *a, struct file_row *f, const c
     }
     err = apply_event(a, "file.resolved", f->seal.name,
                       EVENT_FIELDS(event_span("reason", f->reason), event_number(note, 1)));
-    return err == SG_OK ? partner_ended(a, f) : err;
+    return err == SG_OK ? file_ended(a, f) : err;
 }
 
 /* The operator's word becomes the file's end. Only when no staged copy is left

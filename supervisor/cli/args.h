@@ -32,7 +32,7 @@
       "start behind this cursor, or at this log index; or the node to move from")                            \
     X(OPTION_TO, "to", 0, "N", "end at this log index; or the node to move to")                              \
     X(OPTION_STATE, "state", 0, "STATE",                                                                     \
-      "only transfers that are pending, in_file, cancelled, held or quarantined")                            \
+      "only transfers in this state, like pending, held, in_file, returned or reconciled")                   \
     X(OPTION_WINDOW, "window", 0, "NAME",                                                                    \
       "the window to close or release (default of close: one outside of the schedule)")                      \
     X(OPTION_REASON, "reason", 0, "TEXT", "why; it stands in the shard's events")                            \
@@ -46,7 +46,7 @@
     X(OPTION_BEFORE, "before", 0, "DAY", "only what ended before it, like 2026-11-30")                       \
     X(OPTION_TTL, "ttl", 0, "TIME", "so long it stands, like 30m, 4h or 2d (default: 4h; a drill: 5s)")      \
     X(OPTION_AS, "as", 0, "WORD",                                                                            \
-      "what the bank has: uploaded or abandoned; of an exception: accepted; of a return: R68")               \
+      "what the bank has: uploaded or abandoned; of an exception: accepted; of a return: R68, R73")          \
     X(OPTION_NODE, "node", 0, "NAME", "only shards led by this node")                                        \
     X(OPTION_UNHEALTHY, "unhealthy", 0, NULL, "only shards that need a person")                              \
     X(OPTION_REVEAL, "reveal", 0, NULL, "show account numbers in full")                                      \
@@ -78,7 +78,8 @@
     X(OPTION_AMOUNT, "amount", 0, "DOLLARS", "like 1250 or 1250.75")                                         \
     X(OPTION_TRACE, "trace", 0, "NUMBER",                                                                    \
       "a trace number: 15 digits, or its last seven; ach build: the first one")                              \
-    X(OPTION_DATE, "date", 0, "DAY", "a day like 2026-11-30, where the shard's windows are")                 \
+    X(OPTION_DATE, "date", 0, "DAY",                                                                         \
+      "a day like 2026-11-30, where the shard's windows are; of a contest: SETTLED,RETURNED")                \
     X(OPTION_MEMBERS, "members", 0, NULL, "its payments, in the order of the file")                          \
     X(OPTION_ENTRIES, "entries", 0, "ID[,ID...]",                                                            \
       "only these payments of the file, by their ids or trace numbers")                                      \

@@ -122,17 +122,16 @@ static enum cli_exit check_texts(const struct cli *c)
 {
     const char *state = c->args.option[OPTION_STATE];
     const char *reason = c->args.option[OPTION_REASON];
-    bool is_known = state == NULL;
+    bool is_known = state == NULL || transfer_state_is_told(span_str(state));
 
     for (unsigned i = 1; i < TRANSFER_STATES && !is_known; i++) {
         is_known = strcmp(state, transfer_state_name((enum transfer_state)i)) == 0;
     }
     if (!is_known) {
-        return cli_fail(
-            c, CLI_USAGE,
-            "--state %.64s: one of pending, in_file, cancelled, held, quarantined is expected; what "
-            "came back is in 'returns list'",
-            state);
+        return cli_fail(c, CLI_USAGE,
+                        "--state %.64s: one of pending, in_file, cancelled, held, quarantined, returned, "
+                        "prenote_failed, changed, reconciled is expected",
+                        state);
     }
     if (reason != NULL && strlen(reason) > REASON_SIZE_MAX) {
         return cli_fail(c, CLI_USAGE, "--reason: at most %d characters are kept", REASON_SIZE_MAX);

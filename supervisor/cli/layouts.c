@@ -122,6 +122,7 @@ static const struct column transfers[] = {
     {"FILE", "file", CELL_NUMBER, true},
     {"SEQ", "seq", CELL_NUMBER},
     {"ACCEPTED", "accepted_at", CELL_TIME, true},
+    {"UNTIL", "held_until", CELL_TIME, false, true},
     {"HELD", "held_why", CELL_TEXT, true},
     {"STREAM", "stream", CELL_TEXT, true, .is_rare = true},
 };

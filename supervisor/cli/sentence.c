@@ -165,9 +165,26 @@ static void requeue_sentence(const struct cli *c, const json_t *o, struct bytes 
     bytes_printf(out, "' names it then\n");
 }
 
+static void file_hold_sentence(const struct cli *c, struct bytes *out)
+{
+    const char *ttl = c->args.option[OPTION_TTL];
+    bool is_held = c->verb->kind == REQUEST_FILES_HOLD;
+
+    bytes_printf(out, is_held ? "file " : "the hold of file ");
+    say(out, c->args.words[0]);
+    bytes_printf(out, is_held ? " stays here for " : " has ended");
+    say(out, !is_held ? "" : ttl != NULL ? ttl : "4h");
+    bytes_printf(out, is_held ? ", or until 'shardgate files release " : ": see 'shardgate files show ");
+    say(out, c->args.words[0]);
+    say_shard(c, out);
+    bytes_printf(out, "'\n");
+}
+
 static void file_sentence(const struct cli *c, const json_t *o, struct bytes *out)
 {
-    if (c->verb->kind == REQUEST_FILES_CONFIRM) {
+    if (c->verb->kind == REQUEST_FILES_HOLD || c->verb->kind == REQUEST_FILES_RELEASE) {
+        file_hold_sentence(c, out);
+    } else if (c->verb->kind == REQUEST_FILES_CONFIRM) {
         confirm_sentence(c, o, out);
     } else if (c->verb->kind == REQUEST_FILES_RESEND) {
         resend_sentence(c, o, out);
@@ -390,6 +407,8 @@ bool cli_sentence(const struct cli *c, const json_t *document, struct bytes *out
     case REQUEST_CANCEL:
         cancel_sentence(c, document, out);
         return true;
+    case REQUEST_FILES_HOLD:
+    case REQUEST_FILES_RELEASE:
     case REQUEST_FILES_CANCEL:
     case REQUEST_FILES_RESOLVE:
     case REQUEST_FILES_CONFIRM:

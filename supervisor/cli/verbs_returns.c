@@ -13,13 +13,13 @@ enum cli_exit run_item(struct cli *c)
         return cli_fail(c, CLI_USAGE, "%.64s: the number of an item is expected, as the lists show it",
                         c->args.words[1]);
     }
-    bool is_dishonor = c->verb->kind == REQUEST_RETURNS_DISHONOR;
-    if (is_dishonor && c->args.option[OPTION_AS] == NULL) {
-        return cli_fail(
-            c, CLI_USAGE,
-            "--as CODE is needed: why it is wrong, from R61 to R70 ('shardgate help returns dishonor')");
+    bool is_contest = c->verb->kind == REQUEST_RETURNS_CONTEST;
+    bool is_answer = is_contest || c->verb->kind == REQUEST_RETURNS_DISHONOR;
+    if (is_answer && c->args.option[OPTION_AS] == NULL) {
+        return cli_fail(c, CLI_USAGE, "--as CODE is needed: why it is wrong, from %s ('shardgate help %s')",
+                        is_contest ? "R71 to R77" : "R61 to R70", request_kind_name(c->verb->kind));
     }
-    if (c->verb->kind != REQUEST_RETURNS_SHOW && !is_dishonor && c->args.option[OPTION_REASON] == NULL) {
+    if (c->verb->kind != REQUEST_RETURNS_SHOW && !is_answer && c->args.option[OPTION_REASON] == NULL) {
         return cli_fail(c, CLI_USAGE, "--reason TEXT is needed: it stands in the events");
     }
     struct request r = cli_request(c, c->verb->kind, shard);

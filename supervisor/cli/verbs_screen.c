@@ -1,9 +1,19 @@
-/* What is kept from the bank: payments, windows, shards. */
+/* What is kept from the bank: payments, files, windows, shards. */
 #include <stdio.h>
+#include <string.h>
 
 #include "proto/base/mem.h"
 #include "supervisor/cli/each.h"
 #include "supervisor/cli/verbs.h"
+
+/* Nobody is to learn by a payment that has left that holds end. */
+static json_t *held_text(const struct cli *c)
+{
+    const char *ttl = c->args.option[OPTION_TTL] != NULL ? c->args.option[OPTION_TTL] : "4h";
+    return strcmp(ttl, "never") == 0
+               ? json_string("held until a person decides")
+               : json_sprintf("held for %s, then the next window takes it ('--ttl never' keeps it)", ttl);
+}
 
 static json_t *result_json(const struct cli *c, const char *id, const struct question *q)
 {
@@ -22,6 +32,9 @@ static json_t *result_json(const struct cli *c, const char *id, const struct que
                                       json_sprintf("somebody else must approve it within a day: 'shardgate "
                                                    "proposals approve %s'",
                                                    proposal)) == 0);
+        } else if (c->verb->kind == REQUEST_TRANSFERS_HOLD &&
+                   json_string_length(json_object_get(o, "text")) == 0) {
+            CHECK(json_object_set_new(o, "text", held_text(c)) == 0);
         }
     } else {
         CHECK(json_object_set_new(o, "text", table_json(q->reply.text)) == 0);
@@ -30,15 +43,33 @@ static json_t *result_json(const struct cli *c, const char *id, const struct que
     return o;
 }
 
+/* --ttl as the argument ttl_ms; NULL: it was not given. false: what is wrong was said. */
+static bool take_ttl(struct cli *c, const char **out)
+{
+    const char *ttl = c->args.option[OPTION_TTL];
+    bool is_payment = c->verb->kind == REQUEST_TRANSFERS_HOLD;
+    uint32_t ttl_ms = 0;
+    bool is_endless = ttl != NULL && is_payment && strcmp(ttl, "never") == 0;
+
+    if (ttl != NULL && !is_endless && (!args_duration(ttl, &ttl_ms) || ttl_ms == 0)) {
+        (void)cli_fail(c, CLI_USAGE, "--ttl %.64s: write it like 30m, 4h or 2d%s", ttl,
+                       is_payment ? ", or never" : "");
+        return false;
+    }
+    *out = ttl == NULL ? NULL : arena_printf(&c->arena, "%u", ttl_ms);
+    return true;
+}
+
 /* Each payment is decided by itself: one that comes too late keeps no other. */
 enum cli_exit run_screen(struct cli *c)
 {
     struct aba shard;
     struct reply reply;
+    const char *ttl_ms;
     size_t count = c->args.words_count - 1;
     const char *const *ids = c->args.words + 1;
 
-    if (!cli_aba(c, c->args.words[0], &shard)) {
+    if (!cli_aba(c, c->args.words[0], &shard) || !take_ttl(c, &ttl_ms)) {
         return CLI_USAGE;
     }
     if (c->args.option[OPTION_REASON] == NULL && c->verb->kind != REQUEST_TRANSFERS_RELEASE) {
@@ -52,6 +83,9 @@ enum cli_exit run_screen(struct cli *c)
     for (size_t i = 0; i < count; i++) {
         questions[i] = (struct question){.request = cli_request(c, c->verb->kind, shard)};
         cli_argument(c, &questions[i].request, "id", ids[i]);
+        if (ttl_ms != NULL) {
+            cli_argument(c, &questions[i].request, "ttl_ms", ttl_ms);
+        }
     }
     questions_ask(c, questions, count);
     json_t *rows = json_array();
@@ -71,24 +105,29 @@ enum cli_exit run_screen(struct cli *c)
 
 enum cli_exit run_hold(struct cli *c)
 {
-    const char *ttl = c->args.option[OPTION_TTL];
+    bool is_file = c->verb->kind == REQUEST_FILES_HOLD;
+    const char *ttl_ms;
     struct aba shard;
-    uint32_t ttl_ms;
     json_t *document;
 
-    if (!cli_aba(c, c->args.words[0], &shard)) {
+    if ((!is_file && !cli_aba(c, c->args.words[0], &shard)) || !take_ttl(c, &ttl_ms)) {
         return CLI_USAGE;
     }
     if (c->args.option[OPTION_REASON] == NULL) {
         return cli_fail(c, CLI_USAGE,
                         "--reason TEXT is needed: it stands in the status as long as the hold does");
     }
-    struct request r = cli_request(c, c->verb->kind, shard);
-    if (ttl != NULL && !args_duration(ttl, &ttl_ms)) {
-        return cli_fail(c, CLI_USAGE, "--ttl %.64s: write it like 30m, 4h or 2d", ttl);
+    enum cli_exit found =
+        is_file ? cli_find(c, REQUEST_FILES_SHOW, "file", c->args.words[0], &shard) : CLI_DONE;
+    if (found != CLI_DONE) {
+        return found;
     }
-    if (ttl != NULL) {
-        cli_argument(c, &r, "ttl_ms", arena_printf(&c->arena, "%u", ttl_ms));
+    struct request r = cli_request(c, c->verb->kind, shard);
+    if (is_file) {
+        cli_argument(c, &r, "file", c->args.words[0]);
+    }
+    if (ttl_ms != NULL) {
+        cli_argument(c, &r, "ttl_ms", ttl_ms);
     }
     enum cli_exit status = cli_fetch(c, &r, &document);
     if (status == CLI_DONE) {

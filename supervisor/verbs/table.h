@@ -71,6 +71,8 @@
     X(REQUEST_FILES_SHOW, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_file)                \
     X(REQUEST_FILES_GET, VERB_LEADER, VERB_AGAIN, RIGHT_REVEAL, verb_read, NULL, view_of_file_bytes)         \
     X(REQUEST_FILES_VERIFY, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_file_verify)       \
+    X(REQUEST_FILES_HOLD, VERB_LEADER, VERB_ONCE, RIGHT_RELEASE, verb_command, NULL, NULL)                   \
+    X(REQUEST_FILES_RELEASE, VERB_LEADER, VERB_ONCE, RIGHT_RELEASE, verb_command, NULL, NULL)                \
     X(REQUEST_FILES_CANCEL, VERB_LEADER, VERB_AGAIN, RIGHT_RELEASE, verb_command, NULL, NULL)                \
     X(REQUEST_FILES_RESOLVE, VERB_LEADER, VERB_AGAIN, RIGHT_RELEASE, verb_command, NULL, NULL)               \
     X(REQUEST_FILES_TOTALS, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_file_totals)       \
@@ -94,6 +96,7 @@
     X(REQUEST_CHANGES_LIST, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_changes)           \
     X(REQUEST_EXCEPTIONS_LIST, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_exceptions)     \
     X(REQUEST_EXCEPTIONS_RESOLVE, VERB_LEADER, VERB_AGAIN, RIGHT_RELEASE, verb_command, NULL, NULL)          \
+    X(REQUEST_RETURNS_CONTEST, VERB_LEADER, VERB_AGAIN, RIGHT_RELEASE, verb_returns_dishonor, NULL, NULL)    \
     X(REQUEST_RETURNS_DISHONOR, VERB_LEADER, VERB_AGAIN, RIGHT_RELEASE, verb_returns_dishonor, NULL, NULL)   \
     X(REQUEST_RECEIVERS_ALLOW, VERB_LEADER, VERB_AGAIN, RIGHT_RELEASE, verb_command, NULL, NULL)             \
     X(REQUEST_RETENTION_SHOW, VERB_LEADER, VERB_AGAIN, RIGHT_READ, verb_read, NULL, view_of_retention)       \

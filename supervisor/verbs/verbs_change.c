@@ -64,9 +64,9 @@ static void command_done(struct shard_command *command, enum sg_err err, const s
 static bool needs_reason(const struct call *c)
 {
     static const enum request_kind kinds[] = {
-        REQUEST_FILES_RESOLVE,  REQUEST_FILES_CONFIRM,      REQUEST_FILES_RESEND,
-        REQUEST_TRANSFERS_HOLD, REQUEST_TRANSFERS_REFUSE,   REQUEST_SHARDS_HOLD,
-        REQUEST_WINDOWS_HOLD,   REQUEST_EXCEPTIONS_RESOLVE, REQUEST_RECEIVERS_ALLOW};
+        REQUEST_FILES_RESOLVE,    REQUEST_FILES_CONFIRM, REQUEST_FILES_RESEND, REQUEST_TRANSFERS_HOLD,
+        REQUEST_TRANSFERS_REFUSE, REQUEST_SHARDS_HOLD,   REQUEST_WINDOWS_HOLD, REQUEST_EXCEPTIONS_RESOLVE,
+        REQUEST_RECEIVERS_ALLOW,  REQUEST_FILES_HOLD};
     bool needs = false;
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         needs = needs || c->request.kind == kinds[i];
@@ -124,31 +124,51 @@ static bool fill_close(struct call *c, struct command *out)
     return take_window(c, out->close.window.name);
 }
 
-static bool fill_release(struct call *c, struct command *out)
+/* The file that the request names, if its verb is about one; else 0. false: the call has been answered. */
+static bool take_file(struct call *c, struct lane_slot *s, uint64_t *out)
 {
-    out->kind = COMMAND_RELEASE;
-    out->by = span_str(c->name);
-    out->release.shard = c->request.kind == REQUEST_SHARDS_RELEASE;
-    out->release.reason = request_arg(&c->request, "reason");
-    return take_window(c, out->release.window) && take_stream(c, &out->release.stream);
+    bool is_of_file = c->request.kind == REQUEST_FILES_HOLD || c->request.kind == REQUEST_FILES_RELEASE;
+    uint64_t number = is_of_file ? verb_file_number(c, s) : 0;
+    if (is_of_file && number == 0) {
+        return false; /* With the answer the call is gone, and out lies in it. */
+    }
+    *out = number;
+    return true;
 }
 
-static bool fill_suspend(struct call *c, struct command *out)
+/* How long a hold lasts; 0, for a payment alone: until a person decides. false: the call has been answered. */
+static bool take_ttl(struct call *c, int64_t *out_ms)
 {
     uint64_t for_ms;
     if (!call_number(c, "ttl_ms", HOLD_DEFAULT_MS, &for_ms)) {
         return false;
     }
-    if (for_ms < 1 || for_ms > (uint64_t)HOLD_MAX_MS) {
+    if ((for_ms == 0 && c->request.kind != REQUEST_TRANSFERS_HOLD) || for_ms > (uint64_t)HOLD_MAX_MS) {
         call_fail(c, SG_INVALID, "ttl: a hold ends by itself, after 31 days at most");
         return false;
     }
+    *out_ms = (int64_t)for_ms;
+    return true;
+}
+
+static bool fill_release(struct call *c, struct lane_slot *s, struct command *out)
+{
+    out->kind = COMMAND_RELEASE;
+    out->by = span_str(c->name);
+    out->release.shard = c->request.kind != REQUEST_WINDOWS_RELEASE;
+    out->release.reason = request_arg(&c->request, "reason");
+    return take_window(c, out->release.window) && take_stream(c, &out->release.stream) &&
+           take_file(c, s, &out->release.file);
+}
+
+static bool fill_suspend(struct call *c, struct lane_slot *s, struct command *out)
+{
     out->kind = COMMAND_SUSPEND;
     out->by = span_str(c->name);
-    out->suspend.shard = c->request.kind == REQUEST_SHARDS_HOLD;
+    out->suspend.shard = c->request.kind != REQUEST_WINDOWS_HOLD;
     out->suspend.reason = request_arg(&c->request, "reason");
-    out->suspend.for_ms = (int64_t)for_ms;
-    return take_window(c, out->suspend.window) && take_stream(c, &out->suspend.stream);
+    return take_ttl(c, &out->suspend.for_ms) && take_window(c, out->suspend.window) &&
+           take_stream(c, &out->suspend.stream) && take_file(c, s, &out->suspend.file);
 }
 
 /* Who decides stands beside the payment. */
@@ -161,7 +181,7 @@ static bool fill_screen(struct call *c, struct command *out)
                                                                          : SCREEN_REFUSE;
     out->screen.id = request_arg(&c->request, "id");
     out->screen.reason = request_arg(&c->request, "reason");
-    return true;
+    return out->screen.verdict != SCREEN_HOLD || take_ttl(c, &out->screen.for_ms);
 }
 
 static bool fill_webhook(struct call *c, struct command *out)
@@ -240,10 +260,12 @@ static bool fill_command(struct call *c, struct lane_slot *s, struct command *ou
         return fill_close(c, out);
     case REQUEST_WINDOWS_RELEASE:
     case REQUEST_SHARDS_RELEASE:
-        return fill_release(c, out);
+    case REQUEST_FILES_RELEASE:
+        return fill_release(c, s, out);
     case REQUEST_WINDOWS_HOLD:
     case REQUEST_SHARDS_HOLD:
-        return fill_suspend(c, out);
+    case REQUEST_FILES_HOLD:
+        return fill_suspend(c, s, out);
     case REQUEST_TRANSFERS_HOLD:
     case REQUEST_TRANSFERS_RELEASE:
     case REQUEST_TRANSFERS_REFUSE:

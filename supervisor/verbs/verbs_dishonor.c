@@ -1,4 +1,4 @@
-/* returns dishonor: what our bank sends back is made of the return's own records, and goes into the next file as any
+/* returns dishonor, returns contest: what our bank sends back is made of the return's own records, and goes into the next file as any
  * payment does. */
 #include <stdio.h>
 
@@ -46,18 +46,39 @@ static void submitted(struct shard_submit *submit, enum sg_err err, const struct
     }
 }
 
+/* "2026-11-30,2026-12-01", or nothing. false: the call has been answered. */
+static bool take_days(struct call *c, struct day *settled, struct day *returned)
+{
+    const size_t size = DAY_TEXT_SIZE - 1;
+    struct span text = request_arg(&c->request, "date");
+    *settled = *returned = DAY_NONE;
+    if (text.n > 0 && (text.n != 2 * size + 1 || text.p[size] != ',' ||
+                       day_parse(span_of(text.p, size), settled) != SG_OK ||
+                       day_parse(span_of(text.p + size + 1, size), returned) != SG_OK)) {
+        call_fail(c, SG_INVALID,
+                  "date: when the entry settled and when our bank returned it, like 2026-11-30,2026-12-01");
+        return false;
+    }
+    return true;
+}
+
 /* false: the call has been answered. */
 static bool make(struct call *c, struct lane_slot *s, uint64_t item, struct transfer *out)
 {
     struct call_view v;
     char why[256] = "";
-    if (!call_view_init(c, &v, s->lane, s->group)) {
+    struct span code = request_arg(&c->request, "as");
+    struct day settled, returned;
+    if (!take_days(c, &settled, &returned) || !call_view_init(c, &v, s->lane, s->group)) {
         return false;
     }
     enum sg_err err = call_view_begin(&v);
     if (err == SG_OK) {
-        err = state_dishonor(&v.rows, item, request_arg(&c->request, "as"),
-                             request_arg(&c->request, "reason"), &c->exec.arena, out, why, sizeof why);
+        err =
+            c->request.kind == REQUEST_RETURNS_CONTEST
+                ? state_contest(&v.rows, item, code, settled, returned, &c->exec.arena, out, why, sizeof why)
+                : state_dishonor(&v.rows, item, code, request_arg(&c->request, "reason"), &c->exec.arena, out,
+                                 why, sizeof why);
         call_view_end(&v);
     }
     if (err == SG_EXISTS) {

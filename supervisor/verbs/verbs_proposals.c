@@ -289,6 +289,7 @@ static uint32_t class_of(enum request_kind kind)
     case REQUEST_WINDOWS_RELEASE:
     case REQUEST_TRANSFERS_RELEASE:
     case REQUEST_SHARDS_RELEASE:
+    case REQUEST_FILES_RELEASE:
     case REQUEST_FILES_RESOLVE:
     case REQUEST_FILES_RESEND:
     case REQUEST_FILES_CONFIRM:

@@ -100,6 +100,23 @@ static enum sg_err is_of_odfi(struct view *v, const struct file_row *f, uint64_t
     return err;
 }
 
+/* A payment that keeps its trace number has had it in each file that the bank rejected: the newest file alone tells of it. */
+static enum sg_err is_newest(struct view *v, uint64_t file, uint64_t seq, uint32_t trace, bool *out)
+{
+    struct arena a = ARENA_INIT;
+    struct transfer_row row = {.file = 0};
+    struct former_row *formers = NULL;
+    size_t count = 0;
+    enum sg_err err = state_transfer_by_seq(v->rows, seq, &a, &row);
+    err = err == SG_OK ? state_formers(v->rows, seq, &a, &formers, &count) : err;
+    *out = row.file <= file || row.trace != trace;
+    for (size_t i = 0; i < count; i++) {
+        *out = *out && (formers[i].file <= file || formers[i].trace != trace);
+    }
+    arena_release(&a);
+    return err == SG_NOTFOUND ? SG_OK : err; /* It was removed after its retention. */
+}
+
 /* It names one payment, or in years a second one; what else is asked for must be so of it, too. */
 static enum sg_err add_traced(struct view *v, struct page *page, uint64_t trace, struct transfer_query *q,
                               json_t *list)
@@ -110,11 +127,12 @@ static enum sg_err add_traced(struct view *v, struct page *page, uint64_t trace,
     uint64_t seq = 0;
     bool is_it = false;
     page->rows_max = 1;
-    enum sg_err err = state_file_of_trace(
-        v->rows, page, (uint32_t)(trace % ((uint64_t)TRACE_SEQUENCE_MAX + 1)), &a, &f, &seq);
+    uint32_t sequence = (uint32_t)(trace % ((uint64_t)TRACE_SEQUENCE_MAX + 1));
+    enum sg_err err = state_file_of_trace(v->rows, page, sequence, &a, &f, &seq);
     if (err == SG_OK && seq >= q->first_seq && seq <= q->last_seq) {
         err = is_of_odfi(v, &f, trace, &is_it);
     }
+    err = err == SG_OK && is_it ? is_newest(v, f.seal.file, seq, sequence, &is_it) : err;
     if (err == SG_OK && is_it) {
         q->first_seq = seq;
         q->last_seq = seq;

@@ -62,7 +62,8 @@ static json_t *item_json(const struct view *v, const struct item_row *row)
         view_add(o, "advice", json_string(item_advice(row)));
     }
     if (row->dishonored_by != 0) {
-        view_add(o, "dishonored_by", payment_id(v, row->dishonored_by));
+        view_add(o, i->kind == ITEM_DISHONORED ? "contested_by" : "dishonored_by",
+                 payment_id(v, row->dishonored_by));
     }
     if (row->decided_ms != 0) {
         view_add(o, "decided", view_time(row->decided_ms));

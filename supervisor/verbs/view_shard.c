@@ -475,13 +475,19 @@ static bool add_holds(struct view *v, json_t *o)
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         const struct hold_row *h = &rows[i];
         bool has_met = h->closed.name[0] != '\0';
-        json_t *one =
-            json_pack("{s:s,s:o,s:o,s:o,s:o,s:o}", "what", h->is_shard ? "shard" : "window", "window",
-                      has_met                ? view_window_name(&h->closed)
-                      : h->window[0] != '\0' ? view_text(span_str(h->window))
-                                             : json_null(),
-                      "by", view_text(h->by), "reason", view_text(h->reason), "since", view_time(h->made_ms),
-                      "until", view_time(h->expires_ms));
+        json_t *one = json_pack("{s:s,s:o,s:o,s:o,s:o,s:o}", "what",
+                                h->file != 0  ? "file"
+                                : h->is_shard ? "shard"
+                                              : "window",
+                                "window",
+                                has_met                ? view_window_name(&h->closed)
+                                : h->window[0] != '\0' ? view_text(span_str(h->window))
+                                                       : json_null(),
+                                "by", view_text(h->by), "reason", view_text(h->reason), "since",
+                                view_time(h->made_ms), "until", view_time(h->expires_ms));
+        if (h->file != 0) {
+            view_add(one, "file", view_number(h->file));
+        }
         if (h->streams_count > 0) {
             json_t *streams = json_array();
             for (size_t k = 0; k < h->streams_count; k++) {

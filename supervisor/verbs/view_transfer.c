@@ -180,6 +180,9 @@ json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, 
     if (transfer_is_kept(row->state)) {
         view_add(o, "held_index", view_number(row->held_index));
         view_add(o, "held_why", view_text(row->held_why));
+        if (row->held_until_ms != 0) {
+            view_add(o, "held_until", view_time(row->held_until_ms));
+        }
     } else if (row->refused) {
         view_add(o, "refused_why", view_text(row->held_why));
     }
@@ -251,12 +254,14 @@ json_t *view_transfer(struct view *v, struct span id)
     return o;
 }
 
-static bool state_parse(struct view *v, struct span text, enum transfer_state *out)
+/* *is_part: of those in files only the ones of which the bank has said this. */
+static bool state_parse(struct view *v, struct span text, enum transfer_state *out, bool *is_part)
 {
     char word[32];
 
-    *out = 0;
-    if (text.n == 0) {
+    *is_part = transfer_state_is_told(text);
+    *out = *is_part ? TRANSFER_SEALED : 0;
+    if (text.n == 0 || *is_part) {
         return true;
     }
     for (enum transfer_state s = TRANSFER_PENDING; s < TRANSFER_STATES; s++) {
@@ -265,7 +270,9 @@ static bool state_parse(struct view *v, struct span text, enum transfer_state *o
             return true;
         }
     }
-    return view_fail(v, SG_INVALID, "state: %s is none of pending, in_file, cancelled, held, quarantined",
+    return view_fail(v, SG_INVALID,
+                     "state: %s is none of pending, in_file, cancelled, held, quarantined, returned, "
+                     "prenote_failed, changed, reconciled",
                      span_cstr(text, word, sizeof word));
 }
 
@@ -274,19 +281,20 @@ json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state_tex
     struct arena a = ARENA_INIT;
     struct transfer_row *rows;
     enum transfer_state state;
+    bool is_part;
     size_t count;
     json_t *list = json_array();
     struct page page = {.after = after_seq, .rows_max = view_limit(v)};
     enum sg_err err;
 
-    if (!state_parse(v, state_text, &state)) {
+    if (!state_parse(v, state_text, &state, &is_part)) {
         goto err_after_list;
     }
     err = state_transfers_page(v->rows, &page, state, &a, &rows, &count);
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         struct transfer t;
         err = view_content(v, &rows[i], &a, &t);
-        if (err == SG_OK) {
+        if (err == SG_OK && (!is_part || span_is(state_text, transfer_state_text(&rows[i], &t)))) {
             view_append(list, view_transfer_row(v, &rows[i], &t));
         }
     }

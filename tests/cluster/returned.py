@@ -78,3 +78,16 @@ def returned_all(sent, code="R01", day=None):
     out.append(_line(f"9{number:06d}{(count + 9) // 10:06d}{2 * places:08d}{hashes % 10**10:010d}{debits:012d}"
                      f"{credits:012d}{'':39}"))
     return "".join(out + ["9" * 94 + "\n"] * (-count % 10)).encode("ascii")
+
+
+def dishonored(our_bank, day=None):
+    """Bank 12104288 sends back what our bank had returned of its entries: too late, it says."""
+    day = day or datetime.date.today()
+    trace, hashed = "121042880000042", int(our_bank[:8])
+    lines = [f"101 {our_bank} 121042882{day:%y%m%d}0800A094101",
+             f"5225{'GAS AND LIGHT':36}1112223334PPDGAS BILL        {day:%y%m%d}{day.timetuple().tm_yday:03d}1121042880000001",
+             f"626{our_bank}{'4410024':17}0000012345{'CUSTOMER 7':15}{'JANE DOE':24}1{trace}",
+             f"799R68121042880000007{'':6}{our_bank[:8]}   {our_bank[:8]}000000932401{'':21}{trace}",
+             f"8225000002{hashed:010d}{12345:012d}{0:012d}1112223334{'':25}121042880000001",
+             f"9000001000001{2:08d}{hashed:010d}{12345:012d}{0:012d}"]
+    return "".join(_line(line.ljust(94)) for line in lines + ["9" * 94] * 4).encode("ascii")

@@ -206,6 +206,7 @@ def test_trace_numbers_that_are_kept():
         c.run("windows", "close", A)
         c.wait_files(A, "uploaded", 5)
         same([[e.trace[12:] for e in f.entries] for f in d.bank.files()[3:]], [["503"], ["009", "010"]], "good numbers stay")
+        same([t["id"] for t in c.ask("transfers", "find", A, "--trace", 503)["transfers"]], [ids[1][1], ids[0][2]], "each once")
         d.put(returned(sent[1].data, [(1, "R03", "", None)], day))
         found = c.ask("exceptions", "list", A)["exceptions"]
         same([x["fault"] for x in found], ["requeued"], "it went twice under one number")

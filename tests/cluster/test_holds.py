@@ -123,6 +123,38 @@ def test_a_shard_is_held_until_its_time_is_over():
         until("it has gone", lambda: len(bank.files()) == 3)
 
 
+def test_a_payment_and_a_file_are_held_for_a_time():
+    with Cluster() as c:
+        bank = Bank(c, A)
+        c.start()
+        c.apply(settings(A))
+        sent = transfers(A, 4)
+        ids = [t["id"] for t in sent]
+        c.accept(sent)
+        check("held for 4h" in c.run("transfers", "hold", A, ids[0], "--reason", "look").stdout, "people hear that it ends")
+        c.run("transfers", "hold", A, ids[1], "--reason", "for good", "--ttl", "never")
+        c.run("transfers", "hold", A, ids[2], "--reason", "a moment", "--ttl", "0s", status=2)
+        c.run("transfers", "hold", A, ids[2], "--reason", "a moment", "--ttl", "1s")
+        until("its time is over", lambda: held(c) == set(ids[:2]))
+        same(["held_until" in c.ask("transfers", "show", i, "--shard", A) for i in ids[:2]], [True, False], "ends")
+        check(any("held for a time" in t["text"] for t in c.signs()), "status tells of the one that will go")
+
+        c.run("shards", "hold", A, "--reason", "a look at its files")
+        c.run("windows", "close", A)
+        name = c.wait_files(A, "sealed")[0]["name"]
+        c.run("files", "hold", name, "--reason", "the total looks odd", "--ttl", "1h")
+        c.run("shards", "release", A)
+        c.leader(A).kill()
+        c.run("transfers", "release", A, ids[0])
+        c.run("windows", "close", A)
+        c.wait_files(A, "uploaded")
+        same([[e.id for e in f.entries] for f in bank.files()], [[ids[0]]], "the later file has passed the held one")
+        check(any("the total looks odd" in t["text"] for t in c.signs()), "status tells the reason")
+        c.run("files", "release", name)
+        c.wait_files(A, "uploaded", count=2)
+        c.run("files", "hold", name, "--reason", "too late", status=4)
+
+
 def test_one_way_of_several_is_held():
     streams = (f"{{debits: {{match: {{side: debit}}, endpoint: bank-{B}}}, "
                "trial: {match: {sec: [CCD]}, upload: never}, rest: {}}")

@@ -1,11 +1,12 @@
 """What comes back: a bank puts returns and changes into its directory, and each counts once, whoever leads."""
 
+import datetime
 import gzip
 import os
 
 from bank import Bank
 from harness import A, Cluster, check, main, same, settings, transfers, until
-from returned import returned
+from returned import dishonored, returned
 
 
 def put(directory, name, data):
@@ -39,7 +40,8 @@ def test_returned_and_changed():
 
         ids = [e.id for e in got.entries]
         shown = {i: c.ask("transfers", "show", i, "--shard", A) for i in ids}
-        same([shown[i]["state"] for i in ids], ["returned", "in_file", "in_file", "in_file"], "states")
+        same([shown[i]["state"] for i in ids], ["returned", "changed", "in_file", "in_file"], "states")
+        same([t["id"] for t in c.ask("transfers", "list", A, "--state", "changed")["transfers"]], [ids[1]], "--state changed")
         same(shown[ids[0]]["returned"]["code"], "R03", "why it came back")
         same(shown[ids[1]]["changed"]["code"], "C01", "what is to be changed")
         open_ones = c.ask("exceptions", "list", A)["exceptions"]
@@ -89,6 +91,29 @@ def sent_once_more(c, bank, file, ids, item):
     for f in (number, str(file["id"] + 1)):
         check(c.ask("files", "verify", f, "--shard", A)["ok"], f"file {f} is as it was sealed")
     check(c.ask("ledger", A)["adds_up"], "the ledger adds up")
+    contested(c, bank)
+
+
+def contested(c, bank):
+    """Our bank insists on a return of its own; then it tells the file once more, which reconciles what is in it."""
+    today = datetime.date.today()
+    outbox = os.path.join(bank.dir, "outbox")
+    put(outbox, "DISHONOR.ach", dishonored(A, today + datetime.timedelta(1)))
+    item = until("the dishonor has come", lambda: c.ask("exceptions", "list", A)["exceptions"])[0]
+    check("returns contest" in item["advice"], f"what to do: {item}")
+    days = f"{today - datetime.timedelta(9)},{today - datetime.timedelta(8)}"
+    c.run("returns", "contest", A, str(item["item"]), "--as", "R73", "--date", "yesterday", status=1)
+    c.run("returns", "contest", A, str(item["item"]), "--as", "R73", "--date", days)
+    same(c.ask("returns", "show", A, str(item["item"]))["contested_by"], f"contest-{item['item']}", "the link")
+    paid = transfers(A, 1)
+    c.accept(paid)
+    c.run("windows", "close", A)
+    c.wait_files(A, "uploaded", 3)
+    third = bank.files()[2].data
+    check(b"\n799R73121042880000007" in third, "the bank has the contest")
+    c.run("ach", "check", "-", given=third.decode())
+    put(outbox, "SENT.ach", third)
+    until("reconciled", lambda: c.ask("transfers", "show", paid[0]["id"], "--shard", A)["state"] == "reconciled")
 
 
 if __name__ == "__main__":

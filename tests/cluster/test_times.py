@@ -5,6 +5,7 @@ import os
 
 from bank import Bank
 from harness import A, B, Cluster, check, main, same, settings, transfer, transfers, until
+from plain_ach import is_banking_day
 
 PARTICIPANT = "{rdfi}O0110000151022824{new}".ljust(60)
 
@@ -31,6 +32,12 @@ def test_windows_are_told():
               lambda: c.ask("windows", "next")["windows"][1]["closes_at"][:10] > today)
         later = c.submit([transfer(A)])[0]
         check(later["next_window"]["closes_at"][:10] > today, f"behind the close: {later}")
+
+        prenote = transfer(A, prenote=True, amount=0)
+        first, live = (c.submit([t])[0] for t in (prenote, transfer(A, account=prenote["account"], after_prenote=prenote["id"])))
+        days = [datetime.date.fromisoformat(r["effective_date"]) for r in (first, live)]
+        between = (days[0] + datetime.timedelta(n) for n in range(1, (days[1] - days[0]).days + 1))
+        same(sum(map(is_banking_day, between)), 3, "banking days from a prenote to its payment")
 
 
 def test_the_door():

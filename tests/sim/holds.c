@@ -9,6 +9,19 @@
 #define TRIES 6u
 #define TRIES_CALM 400u
 #define SUSPEND_MAX_MS 15000u
+#define CLOCKS_APART_US 5000000u
+
+static bool have_clocks_jumped(const struct sim *s)
+{
+    return s->plan.clock_every_ms + s->plan.clock_wrong_every_ms > 0;
+}
+
+/* How long people hold this payment; 0: until they let it go. */
+static uint64_t ttl_ms_of(const struct sim *s, const struct promise *p)
+{
+    static const uint64_t ttls_ms[] = {0, 1000, 60000};
+    return have_clocks_jumped(s) ? 0 : ttls_ms[p->number % 3];
+}
 
 void holds_make(struct sim *s, struct promise *p)
 {
@@ -28,6 +41,9 @@ void holds_paid(struct sim *s, const struct promise *p)
     if ((p->transfer.hold || p->is_held) && !p->is_let_go) {
         sim_fail(s, "I-32", "transfer %s is at the bank, and nobody has let it go", p->id);
     }
+    if (!p->is_let_go && s->now_us + CLOCKS_APART_US < p->held_until_us) {
+        sim_fail(s, "I-32", "transfer %s is at the bank before the time of its hold is over", p->id);
+    }
 }
 
 /* --- Deciding ---------------------------------------------------------------------------------- */
@@ -35,6 +51,11 @@ void holds_paid(struct sim *s, const struct promise *p)
 static void decided(struct client_call *c, const struct reply *r)
 {
     struct promise *p = c->impl;
+    if (c->kind == REQUEST_TRANSFERS_HOLD && r != NULL && r->err == SG_OK &&
+        !rot_spoils(c->sim, p->shard + 1) && p->held_until_us == 0) {
+        uint64_t ttl_ms = ttl_ms_of(c->sim, p);
+        p->held_until_us = ttl_ms == 0 ? UINT64_MAX : c->began_us + ttl_ms * 1000;
+    }
     if (c->kind == REQUEST_TRANSFERS_REFUSE && r != NULL && r->err == SG_OK &&
         !rot_spoils(c->sim, p->shard + 1) && p->cancel != CANCEL_DONE) {
         p->cancel = CANCEL_DONE;
@@ -44,10 +65,13 @@ static void decided(struct client_call *c, const struct reply *r)
 
 static void decide(struct sim *s, struct promise *p, enum request_kind kind, unsigned tries)
 {
-    struct request_arg args[2] = {{span_str("id"), span_str(p->id)},
+    char ttl[24];
+    (void)snprintf(ttl, sizeof ttl, "%" PRIu64, ttl_ms_of(s, p));
+    struct request_arg args[3] = {{span_str("id"), span_str(p->id)},
+                                  {span_str("ttl_ms"), span_str(ttl)},
                                   {span_str("reason"), span_str("a list")}};
     struct request r = {
-        .kind = kind, .routing_number = sim_shard_aba(p->shard), .args = args, .args_count = 2};
+        .kind = kind, .routing_number = sim_shard_aba(p->shard), .args = args, .args_count = 3};
     p->is_let_go = p->is_let_go || kind == REQUEST_TRANSFERS_RELEASE;
     p->was_held = p->was_held || kind == REQUEST_TRANSFERS_HOLD;
     (void)client_send(s, &r, tries, false, decided, p);
@@ -90,7 +114,8 @@ static void suspend_one(void *arg)
         return;
     }
     (void)sim_at(s, NULL, sim_gap_us(s, s->plan.suspend_every_ms), suspend_one, s);
-    (void)snprintf(ttl, sizeof ttl, "%" PRIu64, 500 + sim_below(s, SUSPEND_MAX_MS));
+    uint64_t ttl_ms = 500 + sim_below(s, SUSPEND_MAX_MS);
+    (void)snprintf(ttl, sizeof ttl, "%" PRIu64, ttl_ms);
     struct request_arg args[3] = {{span_str("ttl_ms"), span_str(ttl)},
                                   {span_str("reason"), span_str("a list")}};
     struct request r = {.kind = kinds[sim_below(s, sizeof kinds / sizeof kinds[0])], .args = args};
@@ -98,6 +123,17 @@ static void suspend_one(void *arg)
     r.routing_number = sim_shard_aba(shard);
     r.args_count = streams_name(s, shard, sim_below(s, 6), &args[2]) ? 3 : 2;
     (void)client_send(s, &r, TRIES, false, answered, NULL);
+    uint64_t open = have_clocks_jumped(s) ? 0 : rows_open_file(s, shard);
+    if (open != 0) { /* A file that waits stays behind when its shard or window is let go. */
+        char file[24];
+        (void)snprintf(file, sizeof file, "%" PRIu64, open);
+        args[2] = (struct request_arg){span_str("file"), span_str(file)};
+        r = (struct request){.kind = ttl_ms % 4 == 0 ? REQUEST_FILES_RELEASE : REQUEST_FILES_HOLD,
+                             .routing_number = sim_shard_aba(shard),
+                             .args = args,
+                             .args_count = 3};
+        (void)client_send(s, &r, TRIES, false, answered, NULL);
+    }
 }
 
 void holds_begin(struct sim *s)
@@ -142,9 +178,8 @@ void holds_mend(struct sim *s)
 
 void holds_end(struct sim *s)
 {
-    bool have_clocks_jumped = s->plan.clock_every_ms + s->plan.clock_wrong_every_ms > 0;
     for (unsigned shard = 0; shard < s->plan.shards; shard++) {
-        if (s->plan.suspend_every_ms > 0 && have_clocks_jumped) {
+        if (s->plan.suspend_every_ms > 0 && have_clocks_jumped(s)) {
             end_suspensions(s, shard);
         }
         for (size_t i = 0; i < s->people.count[shard]; i++) {
@@ -212,10 +247,12 @@ void holds_check_shard(struct rows_read *r)
     for (size_t i = 0; i < holds_count * files_count; i++) {
         const struct hold_row *h = &holds[i / files_count];
         const struct file_row *f = &files[i % files_count];
-        bool is_about = h->is_shard && (h->streams_count == 0 || span_eq(h->streams[0], f->seal.stream));
+        bool is_about =
+            h->file != 0 ? h->file == f->seal.file || h->file == f->totals_of
+                         : h->is_shard && (h->streams_count == 0 || span_eq(h->streams[0], f->seal.stream));
         if (is_about && f->attempt > h->index && !is_awaited(r, f)) {
             sim_fail(r->host->sim, "I-32",
-                     "%s: shard %u is on hold since entry %" PRIu64 ", and file %" PRIu64
+                     "%s: shard %u, or a file of it, is on hold since entry %" PRIu64 ", and file %" PRIu64
                      " was claimed by entry %" PRIu64,
                      r->host->name, r->shard, h->index, f->seal.file, f->attempt);
         }

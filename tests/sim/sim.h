@@ -257,6 +257,7 @@ struct promise {
     unsigned sends;             /* By anybody. */
     bool is_let_go;             /* Somebody has asked for its release, */
     bool was_held;              /* or for it to be held. */
+    uint64_t held_until_us;     /* At least so long, by holds that were answered. */
     bool is_held;               /* So it was accepted. */
     bool is_settled;            /* Of a fire (fire.c): nobody has to submit it again. */
     bool not_done;              /* The client library said so of the only one. */

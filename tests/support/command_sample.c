@@ -146,6 +146,7 @@ static void fill_screen(struct command *c)
     c->screen.id = span_str("a");
     c->screen.reason = span_str("on a list");
     c->screen.is_answer = true;
+    c->screen.for_ms = 60000;
 }
 
 static void fill_hook(struct command *c)
@@ -208,6 +209,7 @@ static void fill_suspend(struct command *c)
     c->suspend.reason = span_str("who is that");
     c->suspend.for_ms = 14400000;
     c->suspend.stream = span_str("debits");
+    c->suspend.file = 3;
 }
 
 static void fill_quarantine(struct command *c)
@@ -229,6 +231,8 @@ static void fill_release(struct command *c)
     memcpy(c->release.window, "ND", 3);
     c->release.reason = span_str("the bank agreed");
     c->release.stream = span_str("debits");
+    c->release.file = 3;
+    c->release.payments = true;
 }
 
 static void fill_inbound(struct command *c)

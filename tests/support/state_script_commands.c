@@ -272,7 +272,7 @@ static void do_cancel(struct script *s)
     script_apply(s, &c);
 }
 
-/* screen id=ID as=hold|release|refuse [reason=TEXT] */
+/* screen id=ID as=hold|release|refuse [reason=TEXT] [for=MS] */
 static void do_screen(struct script *s)
 {
     static const char *const verdicts[] = {"", "hold", "release", "refuse"};
@@ -284,6 +284,7 @@ static void do_screen(struct script *s)
     c.screen.id = script_text(script_arg(s, "id"));
     c.screen.reason = script_text(script_arg(s, "reason"));
     c.screen.is_answer = script_arg(s, "answer") != NULL;
+    c.screen.for_ms = (int64_t)script_number(s, "for", 0);
     script_apply(s, &c);
 }
 
@@ -349,7 +350,7 @@ static void do_done(struct script *s)
     script_apply(s, &c);
 }
 
-/* suspend [shard [stream=NAME]|window=NAME] [reason=TEXT] for=MS */
+/* suspend [shard [stream=NAME|file=N]|window=NAME] [reason=TEXT] for=MS */
 static void do_suspend(struct script *s)
 {
     struct command c = {.kind = COMMAND_SUSPEND, .suspend.shard = script_arg(s, "shard") != NULL};
@@ -357,6 +358,7 @@ static void do_suspend(struct script *s)
     (void)snprintf(c.suspend.window, sizeof c.suspend.window, "%s", window == NULL ? "" : window);
     c.suspend.reason = script_text(script_arg(s, "reason"));
     c.suspend.for_ms = (int64_t)script_number(s, "for", 1);
+    c.suspend.file = script_number(s, "file", 0);
     c.suspend.stream = script_text(script_arg(s, "stream"));
     script_apply(s, &c);
 }
@@ -365,6 +367,8 @@ static void do_release(struct script *s)
 {
     struct command c = {.kind = COMMAND_RELEASE, .release.shard = script_arg(s, "shard") != NULL};
     c.release.expired = script_number(s, "expired", 0);
+    c.release.file = script_number(s, "file", 0);
+    c.release.payments = script_arg(s, "payments") != NULL;
     c.release.stream = script_text(script_arg(s, "stream"));
     const char *window = script_arg(s, "window");
     (void)snprintf(c.release.window, sizeof c.release.window, "%s", window == NULL ? "" : window);

@@ -41,6 +41,9 @@ static void print_transfer(struct script *s, const struct transfer_row *row)
         bytes_printf(&s->out, " held at %llu (%.*s)", (unsigned long long)row->held_index,
                      (int)row->held_why.n, (const char *)row->held_why.p);
     }
+    if (row->held_until_ms != 0) {
+        bytes_printf(&s->out, " until %lld", (long long)((row->held_until_ms - STATE_RIG_TIME_MS(0)) / 1000));
+    }
     if (row->released_index != 0) {
         bytes_printf(&s->out, " let go at %llu", (unsigned long long)row->released_index);
     }

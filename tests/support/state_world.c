@@ -94,6 +94,7 @@ static void check_transfer(struct state_world *w, struct rows *rows, const struc
     assert_true((row->file != 0) == (row->trace != 0));
     assert_true(!transfer_waits(row->state) || row->file == 0);
     assert_true(!transfer_is_kept(row->state) || row->held_index > row->released_index);
+    assert_true(row->held_until_ms == 0 || row->state == TRANSFER_HELD);
     assert_true(row->state != TRANSFER_SEALED || row->file != 0);
     assert_true((row->state == TRANSFER_CANCELLED) == (row->cancelled_index != 0));
 }

@@ -98,6 +98,7 @@ static union row sample(enum row_kind kind)
                                            .corrected_by = 304,
                                            .held_index = 6,
                                            .released_index = 7,
+                                           .held_until_ms = 8,
                                            .held_why = span_str("on a list"),
                                            .refused = true,
                                            .stream = span_str("debits")};

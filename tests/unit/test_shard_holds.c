@@ -76,6 +76,49 @@ static void test_a_shard_until_its_time_is_over(void **state)
     world_free(w);
 }
 
+/* More payments than one command lets go, and a file: the next leader ends each hold at its time. */
+static void test_payments_and_a_file_until_their_time_is_over(void **state)
+{
+    (void)state;
+    enum { MANY = HOLDS_ENDED_MAX + 3 };
+    struct world *w = world_new(1);
+    struct arena a = ARENA_INIT;
+    struct transfer t = ach_sample_transfer(0);
+    (void)world_elect(w);
+    world_submit_samples(w, "t");
+    hold(w, NULL, MINUTE_MS);
+    world_close(w, "M1");
+    told(w, COMMAND_CLOSE);
+    world_run(w, SECOND_MS);
+    struct command c = {.kind = COMMAND_SUSPEND,
+                        .suspend = {.shard = true, .file = 1, .reason = span_str("look")}};
+    c.suspend.for_ms = (int64_t)(20 * MINUTE_MS);
+    assert_int_equal(world_apply(w, &c), SG_OK);
+    for (unsigned i = 0; i < MANY; i++) {
+        t.id = span_str(arena_printf(&a, "held-%u", i));
+        c = (struct command){.kind = COMMAND_SUBMIT, .submit = {.transfers = &t, .transfers_count = 1}};
+        assert_int_equal(world_apply(w, &c), SG_OK);
+        c = (struct command){.kind = COMMAND_SCREEN,
+                             .screen = {.verdict = SCREEN_HOLD, .id = t.id, .reason = span_str("look")}};
+        c.screen.for_ms = (int64_t)((i == 0 ? 30 : 10) * MINUTE_MS);
+        assert_int_equal(world_apply(w, &c), SG_OK);
+    }
+    world_kill(w->current);
+    (void)world_elect(w);
+    world_run(w, 9 * MINUTE_MS);
+    assert_int_equal(world_events(w, "transfer.released"), 0);
+    world_run(w, 2 * MINUTE_MS);
+    assert_int_equal(world_events(w, "transfer.released"), MANY - 1);
+    assert_int_equal(world_file_state(w, 1), FILE_SEALED);
+    world_run(w, 10 * MINUTE_MS);
+    assert_int_equal(world_file_state(w, 1), FILE_UPLOADED);
+    assert_int_equal(world_events(w, "transfer.released"), MANY - 1);
+    world_run(w, 10 * MINUTE_MS);
+    assert_int_equal(world_events(w, "transfer.released"), MANY);
+    arena_release(&a);
+    world_free(w);
+}
+
 /* --- In the middle of an upload ------------------------------------------------------------ */
 
 static const struct moment {
@@ -295,6 +338,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_shard_until_its_time_is_over),
+        cmocka_unit_test(test_payments_and_a_file_until_their_time_is_over),
         cmocka_unit_test(test_the_word_comes_during_an_upload),
         cmocka_unit_test(test_the_files_of_the_next_window),
         cmocka_unit_test(test_a_window_that_is_no_more),

@@ -109,9 +109,10 @@ static void test_told_once(void **state)
     assert_int_equal(owed(w), 1);
     assert_int_equal(alerts(w, "overdue"), 0); /* 10:29 */
     world_run(w, 2 * MINUTE_MS);
-    assert_int_equal(alerts(w, "file 1 of window 2026-11-23/SD1 is overdue: it should be at the bank by "
-                               "2026-11-23T15:30:00.000Z and is sealed"),
-                     1);
+    assert_int_equal(
+        alerts(w, "file 1 of window 2026-11-23/SD1 is overdue (upload_late): it should be at the bank by "
+                  "2026-11-23T15:30:00.000Z and is sealed"),
+        1);
     world_run(w, 3 * HOUR_MS);
     assert_int_equal(alerts(w, "overdue"), 1);
     /* The next leader can't know who was told. */

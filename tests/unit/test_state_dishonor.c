@@ -6,10 +6,12 @@
 
 #include <cmocka.h>
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "proto/level.h"
 #include "shard/ach/inbound.h"
+#include "shard/ach/validate.h"
 #include "shard/ach/verify.h"
 #include "shard/state/returns.h"
 #include "tests/support/ach_returned.h"
@@ -233,11 +235,144 @@ static void what_is_held_up_does_not_go_late(void **state)
     close_world(&w);
 }
 
+/* --- Contested ------------------------------------------------------------------------------------------ */
+
+/* Another bank (12104288) dishonors the return of a debit that ours has made: item 3. */
+static void open_dishonored(struct world *w, const char *to, const char *end)
+{
+    const char *const lines[] = {
+        "101 091000019 1210428822611250800A094101",
+        "5225GAS AND LIGHT                       1112223334PPDGAS BILL        2611253291121042880000001",
+        arena_printf(
+            &w->arena,
+            "626%s4410024          0000012345CUSTOMER 7     JANE DOE                1121042880000042", to),
+        "799R68121042880000007      09100001   09100001000000932401                     121042880000042",
+        "8225000002",
+        "9"};
+    struct bytes file = BYTES_NONE;
+    for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+        bytes_printf(&file, "%-94s%s", lines[i], end);
+    }
+    (void)at_bank_store(&w->rig, KEY, "DISHONOR", span_bytes(&file));
+    at_bank_read(&w->rig, &w->arena);
+    bytes_release(&file);
+}
+
+static const char *our_bank(struct world *w)
+{
+    char odfi[9];
+    ach_odfi(&state_rig_sample_settings(1)->shard, odfi);
+    return arena_printf(&w->arena, "%s%u", odfi, aba_check_digit((uint32_t)strtoul(odfi, NULL, 10)));
+}
+
+/* settled: a day of November, with the next one as that of the return; 0: none; negative: the other way round. */
+static enum sg_err contest(struct world *w, uint64_t item, const char *code, int settled,
+                           struct transfer *out, char why[256])
+{
+    struct rows rows;
+    struct day from = settled == 0 ? DAY_NONE : day_of(2026, 11, abs(settled));
+    struct day then = settled == 0 ? DAY_NONE : (struct day){from.n + (settled > 0 ? 1 : -1)};
+    why[0] = '\0';
+    state_rig_read(&w->rig, &rows);
+    enum sg_err err = state_contest(&rows, item, span_str(code), from, then, &w->arena, out, why, 256);
+    state_rig_read_end(&rows);
+    return err;
+}
+
+/* Each field of the addenda by nacha.md, written here by hand. */
+static void a_contest_names_entry_return_and_dishonor(void **state)
+{
+    (void)state;
+    static const char *const ends[] = {"\n", "\r\n", ""};
+    const struct day last = day_of(2026, 11, 30); /* The second banking day behind the 25th. */
+    for (size_t i = 0; i < sizeof ends / sizeof ends[0]; i++) {
+        struct world w;
+        struct transfer t, again;
+        struct bytes file = BYTES_NONE;
+        struct ach_totals totals;
+        struct rows rows;
+        char why[256];
+        open_world(&w);
+        open_dishonored(&w, our_bank(&w), ends[i]);
+        assert_int_equal(contest(&w, 3, "R73", 19, &t, why), SG_OK);
+        assert_int_equal(submit(&w, &t, (struct day){last.n + 1}).outcome, OUTCOME_REJECTED);
+        assert_int_equal(submit(&w, &t, last).outcome, OUTCOME_ACCEPTED);
+        assert_int_equal(contest(&w, 3, "R72", 0, &again, why), SG_EXISTS);
+        assert_true(span_is(again.id, "contest-3"));
+        uint64_t number = at_bank_seal(&w.rig, &second, &w.arena);
+        state_rig_read(&w.rig, &rows);
+        if (state_file_rebuild(&rows, number, &file, why, sizeof why) != SG_OK ||
+            ach_verify(span_bytes(&file), VERIFY_ALL, &totals, why, sizeof why) != SG_OK) {
+            fail_msg("%s", why);
+        }
+        state_rig_read_end(&rows);
+        const char *text = arena_cstr(&w.arena, span_bytes(&file));
+        assert_non_null(strstr(text, "\n5225GAS AND LIGHT                       1112223334PPDGAS BILL  "));
+        assert_non_null(strstr(
+            text, "\n6261210428824410024          0000012345CUSTOMER 7     JANE DOE                1"));
+        assert_non_null(strstr(text, "\n799R73"
+                                     "121042880000007"
+                                     "261120"
+                                     "09100001"
+                                     "323"
+                                     "091000010000009"
+                                     "324"
+                                     "01"
+                                     "121042880000042"
+                                     "329"
+                                     "68"
+                                     " "));
+        bytes_release(&file);
+        close_world(&w);
+    }
+}
+
+static void what_can_not_be_contested(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *reason;
+        uint64_t item;
+        const char *code;
+        int settled;
+        const char *why;
+    } rows[] = {
+        {"a return is dishonored", 1, "R72", 0, "this is no dishonor"},
+        {"a reason of the originating bank", 3, "R68", 0, "as: one of R71"},
+        {"nothing here could correct the return", 3, "R74", 0, "as: R74"},
+        {"in time: when?", 3, "R73", 0, "date: R73"},
+        {"days that have no place", 3, "R72", 19, "date: R73"},
+        {"returned before it settled", 3, "R73", -19, "date: first"},
+        {"returned after it was dishonored", 3, "R73", 25, "date: first"},
+    };
+    struct world w;
+    struct transfer t;
+    char why[256];
+    open_world(&w);
+    open_dishonored(&w, our_bank(&w), "\n");
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        enum sg_err err = contest(&w, rows[i].item, rows[i].code, rows[i].settled, &t, why);
+        if (err != SG_INVALID || strncmp(why, rows[i].why, strlen(rows[i].why)) != 0) {
+            fail_msg("%s: %s", rows[i].reason, why);
+        }
+    }
+    assert_int_equal(make(&w, 3, "R68", "", &t, why), SG_INVALID);
+    assert_non_null(strstr(why, "returns contest"));
+    open_dishonored(&w, "021000021", "\n");
+    assert_int_equal(contest(&w, 4, "R72", 0, &t, why), SG_INVALID);
+    assert_non_null(strstr(why, "another bank"));
+    close_world(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(they_go_with_the_next_file),       cmocka_unit_test(one_goes_once),
-        cmocka_unit_test(one_goes_once_by_one_command),     cmocka_unit_test(what_can_not_be_sent_back),
+        cmocka_unit_test(they_go_with_the_next_file),
+        cmocka_unit_test(one_goes_once),
+        cmocka_unit_test(one_goes_once_by_one_command),
+        cmocka_unit_test(what_can_not_be_sent_back),
+        cmocka_unit_test(a_contest_names_entry_return_and_dishonor),
+        cmocka_unit_test(what_can_not_be_contested),
         cmocka_unit_test(what_is_held_up_does_not_go_late),
     };
     hash_init();

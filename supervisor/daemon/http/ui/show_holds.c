@@ -1,4 +1,5 @@
 /* What waits for a person: files that nobody can know about with what to ask the bank, and what people hold. */
+#include <stdio.h>
 #include <string.h>
 
 #include "supervisor/daemon/http/ui/views.h"
@@ -42,9 +43,13 @@ static void show_kept(struct bytes *out, const char *aba, const json_t *shard)
     json_array_foreach(rows, i, row)
     {
         bool is_shard = strcmp(ui_text(row, "what"), "shard") == 0;
+        char file[24];
+        bool is_file = json_object_get(row, "file") != NULL;
+        (void)snprintf(file, sizeof file, "%lld", (long long)ui_number(row, "file"));
         ui_row(&t);
         ui_cell(&t);
-        html_put(out, "%s %s", is_shard ? "everything" : "window", ui_text(row, "window"));
+        html_put(out, "%s %s", is_shard ? "everything" : ui_text(row, "what"),
+                 is_file ? file : ui_text(row, "window"));
         ui_cell(&t);
         html_put(out, "%s", ui_text(row, "by"));
         ui_cell(&t);
@@ -52,7 +57,11 @@ static void show_kept(struct bytes *out, const char *aba, const json_t *shard)
         ui_cell(&t);
         ui_time(out, ui_text(row, "until"));
         ui_cell(&t);
-        ui_command(out, is_shard ? "shardgate shards release %s" : "shardgate windows release %s", aba);
+        if (is_file) {
+            ui_command(out, "shardgate files release %s --shard %s", file, aba);
+        } else {
+            ui_command(out, is_shard ? "shardgate shards release %s" : "shardgate windows release %s", aba);
+        }
     }
     ui_table_end(&t);
 }
