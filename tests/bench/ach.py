@@ -55,19 +55,22 @@ def write_payments(path):
 
 
 def run(words, place):
-    """CPU seconds, MiB."""
+    """CPU seconds; MiB resident, and of these the program's own: the rest are pages of files, which the system can drop."""
     before = os.times()
     child = subprocess.Popen([os.path.join(BIN, "shardgate"), "ach", *words], stdout=subprocess.DEVNULL, cwd=place,
                              env=dict(os.environ, TMPDIR=place))
-    most_kib = 0
+    most_kib = {"VmHWM:": 0, "RssAnon:": 0}
     while child.poll() is None:  # The system's own figure has the memory of this program before the exec in it.
         with open(f"/proc/{child.pid}/status", encoding="ascii") as file:
-            most_kib = max([most_kib] + [int(line.split()[1]) for line in file if line.startswith("VmHWM")])
+            for key, *words in map(str.split, file):
+                if key in most_kib:
+                    most_kib[key] = max(most_kib[key], int(words[0]))
         time.sleep(0.02)
     after = os.times()
     if child.returncode != 0:
         sys.exit(f"ach {words[0]}: status {child.returncode}")
-    return after.children_user + after.children_system - before.children_user - before.children_system, most_kib / 1024
+    cpu_s = after.children_user + after.children_system - before.children_user - before.children_system
+    return cpu_s, most_kib["VmHWM:"] / 1024, most_kib["RssAnon:"] / 1024
 
 
 def main():
@@ -82,9 +85,10 @@ def main():
         for words, count in ((["check", "large.ach"], ENTRIES), (["show", "large.ach"], ENTRIES),
                              (["diff", "large.ach", "large.ach"], ENTRIES), (build, PAYMENTS)):
             found = [run(words, place) for _ in range(ROUNDS)]
-            rows.append([f"ach {words[0]}", count, f"{statistics.median(s for s, _ in found):.1f}", f"{max(m for _, m in found):.0f}"])
+            rows.append([f"ach {words[0]}", count, f"{statistics.median(f[0] for f in found):.1f}",
+                         *(f"{max(f[i] for f in found):.0f}" for i in (1, 2))])
     print()
-    table(["verb", "entries", "s of CPU", "MiB at most"], rows)
+    table(["verb", "entries", "s of CPU", "MiB resident at most", "of its own"], rows)
 
 
 if __name__ == "__main__":

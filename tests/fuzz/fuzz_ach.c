@@ -99,6 +99,41 @@ static void take_in(struct span file, ach_rule_set forgiven)
     arena_release(&a);
 }
 
+static struct span next_line(void *impl)
+{
+    struct span *rest = impl;
+    const uint8_t *end = rest->n == 0 ? NULL : memchr(rest->p, '\n', rest->n);
+    struct span line = span_of(rest->p, end == NULL ? rest->n : (size_t)(end + 1 - rest->p));
+    *rest = line.n == rest->n ? SPAN_NONE : span_of(rest->p + line.n, rest->n - line.n);
+    return line;
+}
+
+/* Entry by entry it is the same file, or has the same fault. tree NULL: it has one. */
+static void walk_beside(struct span file, const struct ach_parsed *tree, const char *fault)
+{
+    struct ach_walk *w = ach_walk_new(next_line, &file);
+    const struct ach_parsed_batch *b;
+    const struct ach_parsed_entry *e;
+    size_t batch = 0;
+    size_t entry = 0;
+    char why[256] = "";
+    enum sg_err err;
+    while ((err = ach_walk_next(w, &b, &e, why, sizeof why)) == SG_OK) {
+        CHECK(tree == NULL || batch < tree->batches_count);
+        if (tree != NULL && e != NULL) {
+            CHECK(entry < tree->batches[batch].entries_count);
+            const struct ach_parsed_entry *same = &tree->batches[batch].entries[entry++];
+            CHECK(e->line == same->line && e->addenda_count == same->addenda_count);
+            CHECK(span_eq(e->name, same->name) && span_eq(b->sec, tree->batches[batch].sec));
+        } else if (tree != NULL) {
+            CHECK(entry == b->entries_count && entry == tree->batches[batch++].entries_count);
+            entry = 0;
+        }
+    }
+    CHECK(tree != NULL ? err == SG_NOTFOUND && batch == tree->batches_count : strcmp(why, fault) == 0);
+    ach_walk_free(w);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct span file = span_of(data, size);
@@ -114,6 +149,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     judged = ach_verify(file, VERIFY_ALL, &totals, why, sizeof why);
     read = ach_parse(file, &a, &parsed, why, sizeof why);
     CHECK_IMPLIES(judged == SG_OK, read == SG_OK);
+    if (size > 0 && data[0] != 'M' &&
+        memchr(data, '\n', size) != NULL) { /* Neither in base64 nor without lines. */
+        walk_beside(file, read == SG_OK ? &parsed : NULL, why);
+    }
     uint64_t findings_count = findings_of(file);
     CHECK_IMPLIES(judged == SG_OK, findings_count == 0);
     CHECK_IMPLIES(judged == SG_OK, cents_of(&parsed) == totals.debit.n + totals.credit.n);

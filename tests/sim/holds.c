@@ -33,7 +33,8 @@ void holds_heard(struct sim *s, struct promise *p, const struct submit_result *r
     if (r->outcome == OUTCOME_ACCEPTED && p->transfer.hold && !r->held) {
         sim_fail(s, "I-32", "transfer %s is to be held, and was accepted as any other", p->id);
     }
-    p->is_held = p->is_held || r->held;
+    bool may_end = r->outcome == OUTCOME_FOLDED && p->was_held && ttl_ms_of(s, p) != 0; /* A person's hold. */
+    p->is_held = p->is_held || (r->held && !may_end);
 }
 
 void holds_paid(struct sim *s, const struct promise *p)
