@@ -61,6 +61,8 @@ struct transfer_row {
      * former_row. 0: it never did. */
     uint64_t requeued_index;
     int64_t held_until_ms; /* HELD by a person: Unix time at which that ends by itself; 0: it does not. */
+    uint64_t
+        held_again_index; /* Where a person made a hold longer, or took it over from the screening; 0: never. */
 };
 /* A payment in a file that the bank has rejected, as it was there. */
 struct former_row {

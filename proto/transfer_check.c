@@ -191,7 +191,7 @@ static bool check_account_type(const struct transfer *t, struct why *w)
     if (account_type_name(t->account_type)[0] == '\0') {
         return refuse(w, "account_type is missing or not one of checking, savings, ledger, loan");
     }
-    if (t->account_type == ACCOUNT_LOAN && t->side == SIDE_DEBIT && !is_reversal(t, w)) {
+    if (t->account_type == ACCOUNT_LOAN && t->side == SIDE_DEBIT && !is_reversal(t, w) && t->dishonors == 0) {
         return refuse(w, "account_type loan: a loan account is debited only by a reversal");
     }
     return true;

@@ -426,7 +426,8 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define HOLDS_MAX 16                        /* Of a shard, its windows and its files, at once, */
 #define HOLD_DEFAULT_MS (4ll * 3600 * 1000) /* for so long unless people say, */
 #define HOLD_MAX_MS (31ll * 86400 * 1000)   /* and at most. */
-#define HOLDS_ENDED_MAX 200                 /* Payments that one command lets go when their time is over. */
+#define FILE_HOLDS_MAX (HOLDS_MAX / 2) /* Of these: so there is room to hold the shard in an emergency. */
+#define HOLDS_ENDED_MAX 200            /* Payments that one command lets go when their time is over. */
 #define STEERING_DEFAULT_MS HOLD_DEFAULT_MS /* The same of drains, pins and the pause. */
 #define STEERING_MAX_MS HOLD_MAX_MS
 #define RETURN_GAP_MAX_MS \

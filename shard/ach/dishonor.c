@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "shard/ach/class.h"
 #include "shard/ach/put.h"
 #include "shard/ach/records.h"
 #include "shard/ach/text.h"
@@ -63,6 +64,9 @@ static void write_addenda(const struct dishonor *d, uint32_t rdfi, uint8_t *reco
 
 static struct span trimmed(const uint8_t *p, size_t size)
 {
+    for (; size > 0 && p[0] == ' '; size--) {
+        p++;
+    }
     while (size > 0 && p[size - 1] == ' ') {
         size--;
     }
@@ -150,6 +154,21 @@ enum sg_err dishonor_write(const struct dishonor *d, struct arena *a, struct tra
 #define CONTEST_SETTLEMENT_AT 73
 #define CONTEST_REASON_AT 76
 
+/* The other bank has written what a contest repeats. What ach_verify() would refuse of that is refused now, while the bank
+ * has its two days to do it by hand, and not at the cut-off. */
+static bool can_be_repeated(const struct contest *c)
+{
+    const struct ach_class *class = ach_class_of(c->header + BH_SEC_AT);
+    struct span description = trimmed(c->header + BH_DESCRIPTION_AT, BH_DESCRIPTION_SIZE);
+    return class != NULL && class->is_interpreted &&
+           (class->description == NULL || text_is_upper(description, class->description) ||
+            text_is_upper(description, "REVERSAL")) &&
+           !text_is_blank_or_zero(description) &&
+           !text_is_blank_or_zero(span_of(c->header + BH_COMPANY_NAME_AT, BH_COMPANY_NAME_SIZE)) &&
+           !text_is_blank_or_zero(span_of(c->header + BH_COMPANY_ID_AT, BH_COMPANY_ID_SIZE)) &&
+           c->item->original_trace != 0 && c->item->return_trace != 0;
+}
+
 static const char *contest_fault(const struct contest *c)
 {
     static const char *const codes[] = {"R71", "R72", "R73", "R75", "R76", "R77"};
@@ -185,6 +204,10 @@ static const char *contest_fault(const struct contest *c)
     if (c->item->amount.n == 0) {
         return "it moved no money";
     }
+    if (!can_be_repeated(c)) {
+        return "its entry class, company, description or a trace number is none that the rules allow: have "
+               "your bank contest it";
+    }
     return c->settings->shard.originators_count > 0 ? NULL : "this routing number has no originator";
 }
 
@@ -192,6 +215,9 @@ static const char *contest_fault(const struct contest *c)
 static void contest_header(const struct contest *c, uint8_t *record)
 {
     memcpy(record, c->header, BH_DESCRIPTIVE_DATE_AT + BH_DESCRIPTIVE_DATE_SIZE);
+    memset(record + BH_DESCRIPTION_AT, ' ', BH_DESCRIPTION_SIZE);
+    PUT_TEXT(record, BH_DESCRIPTION, trimmed(c->header + BH_DESCRIPTION_AT, BH_DESCRIPTION_SIZE));
+    put_upper(record + BH_DESCRIPTION_AT, BH_DESCRIPTION_SIZE); /* PAYROLL and its like must be. */
     PUT_DIGITS(record, BH_SERVICE_CLASS, c->item->side == SIDE_DEBIT ? 225 : 220);
     record[BH_STATUS_AT] = '1';
 }

@@ -237,12 +237,16 @@ static enum sg_err hold(struct apply *a, struct transfer_row *row, struct span r
 }
 
 /* A second hold can make the first one longer, and never shorter: to end a hold sooner is a release, which may need a second
- * person. So what a rule, a limit or the screening holds never goes by the clock. */
+ * person. So what a rule, a limit or the screening holds never goes by the clock. A payment that waits for its screening
+ * becomes the person's: the screening's answer must not let it go. */
 static enum sg_err hold_again(struct apply *a, struct transfer_row *row, struct span reason)
 {
     char until[TIME_TEXT_SIZE];
-    int64_t until_ms = end_of(a->command);
-    if (row->held_until_ms == 0) {
+    bool is_screened = transfer_is_screened(row);
+    int64_t until_ms = is_screened ? 0 : end_of(a->command);
+    if (is_screened) {
+        a->result.reason = span_str("it was being screened: held until a person decides");
+    } else if (row->held_until_ms == 0) {
         return apply_same(a, "%s already, at log index %llu, until a person decides",
                           transfer_state_name(row->state), (unsigned long long)row->held_index);
     }
@@ -250,6 +254,8 @@ static enum sg_err hold_again(struct apply *a, struct transfer_row *row, struct 
         return apply_same(a, "held for longer already, until %s", time_text(row->held_until_ms, until));
     }
     row->held_why = reason;
+    row->held_again_index =
+        a->index; /* What somebody proposed before to let it go is not approved any more. */
     enum sg_err err = set_end(a, row, until_ms);
     err = err == SG_OK ? store_put_transfer(a->rows, row, &a->scratch) : err;
     return err == SG_OK ? tell_held(a, row, a->command->screen.id) : err;
@@ -340,7 +346,7 @@ static enum sg_err release(struct apply *a, struct transfer_row *row, struct spa
 {
     bool is_screened = row->state == TRANSFER_HELD;
     bool refused = false;
-    if (hold_is_unseen(a, row->held_index)) {
+    if (hold_is_unseen(a, row->held_index) || hold_is_unseen(a, row->held_again_index)) {
         return hold_refuse_unseen(a);
     }
     enum sg_err err = is_screened ? SG_OK : refuse_unfit(a, row, &refused);

@@ -9,28 +9,38 @@
 #include "shard/ach/records.h"
 #include "shard/state/requeue.h"
 #include "shard/state/returns.h"
+#include "shard/state/store.h"
 
 #define DAY_MS 86400000
 
 /* --- By every replica -------------------------------------------------------------------------------- */
 
-/* The one that has sent it back goes still, or has gone. */
-static enum sg_err is_dishonored(struct rows *r, const struct item_row *item, struct arena *a,
-                                 struct transfer_row *out, bool *is_it)
-{
-    *is_it = false;
-    if (item->dishonored_by == 0) {
-        return SG_OK;
-    }
-    enum sg_err err = store_get_transfer(r, item->dishonored_by, a, out);
-    *is_it = err == SG_OK && out->state != TRANSFER_CANCELLED;
-    return err == SG_NOTFOUND ? SG_OK : err;
-}
-
 /* The answer to a return is a dishonor, and the answer to a dishonor a contest. */
 static bool is_contest(const struct item_row *item)
 {
     return item->item.kind == ITEM_DISHONORED;
+}
+
+/* The one that has sent it back goes still, or has gone. A dishonor may come in two files, and so be two items: its contest
+ * answers both. (A return that comes twice is an exception, which a person dishonors as such.) */
+static enum sg_err is_dishonored(struct rows *r, const struct item_row *item, struct arena *a,
+                                 struct transfer_row *out, bool *is_it)
+{
+    struct state_key key = key_contest(&item->item);
+    struct span value;
+    uint64_t seq = item->dishonored_by;
+    enum sg_err err = is_contest(item) ? rows_get(r, key_span(&key), &value) : SG_NOTFOUND;
+    *is_it = false;
+    if (err == SG_OK && value.n != 8) {
+        return store_corrupt(r, &key, "no number of a contest");
+    }
+    seq = err == SG_OK ? be64_get(value.p) : seq;
+    if (err != SG_OK && (err != SG_NOTFOUND || seq == 0)) {
+        return err == SG_NOTFOUND ? SG_OK : err;
+    }
+    err = store_get_transfer(r, seq, a, out);
+    *is_it = err == SG_OK && out->state != TRANSFER_CANCELLED;
+    return err == SG_NOTFOUND ? SG_OK : err;
 }
 
 /* The operator writes on which day a return has settled; else it is the day on which we heard of it. */
@@ -100,8 +110,13 @@ enum sg_err dishonor_judge(struct apply *a, const struct settings *s, const stru
 
 enum sg_err dishonor_store(struct apply *a, struct item_row *item, uint64_t seq)
 {
+    uint8_t value[8];
+    be64_put(value, seq);
     item->dishonored_by = seq;
-    return items_put(a, item);
+    enum sg_err err = items_put(a, item);
+    return err == SG_OK && is_contest(item)
+               ? store_mark(a->rows, key_contest(&item->item), span_of(value, sizeof value))
+               : err;
 }
 
 /* --- By the leader -------------------------------------------------------------------------------------- */

@@ -264,6 +264,9 @@ static enum sg_err judge_file(struct apply *a, uint64_t number, struct file_row 
                             "it tells the totals of file %" PRIu64 " and waits with that: hold that one",
                             f->totals_of);
     }
+    if (f->stays) {
+        return apply_refuse(a, SG_CONFLICT, "its stream has upload: never, so it stays here as it is");
+    }
     err = can_wait(a->rows, f, good);
     *good = *good || file_is_held_with_window(f);
     if (err != SG_OK || *good) {
@@ -288,9 +291,11 @@ static enum sg_err make_room(struct apply *a, const struct hold_row *h, bool *ha
     struct hold_row *rows;
     size_t count;
     size_t same = 0;
+    size_t of_files = 0;
     enum sg_err err = state_holds(a->rows, a->arena, &rows, &count);
     *has_room = false;
     for (size_t i = 0; err == SG_OK && i < count; i++) {
+        of_files += rows[i].file != 0 ? 1 : 0;
         if (rows[i].is_shard != h->is_shard || hold_has_met(&rows[i]) ||
             strcmp(rows[i].window, h->window) != 0 || !hold_has_same_way(&rows[i], h)) {
             continue;
@@ -300,6 +305,10 @@ static enum sg_err make_room(struct apply *a, const struct hold_row *h, bool *ha
                                 time_text(rows[i].expires_ms, until));
         }
         rows[same++] = rows[i];
+    }
+    if (err == SG_OK && same == 0 && h->file != 0 && of_files >= FILE_HOLDS_MAX) {
+        return apply_refuse(a, SG_BUSY, "%d files are held already: release some, or hold the shard",
+                            FILE_HOLDS_MAX);
     }
     if (err == SG_OK && same == 0 && count >= HOLDS_MAX) {
         return apply_refuse(a, SG_BUSY, "%d holds stand already: release some", HOLDS_MAX);

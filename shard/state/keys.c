@@ -121,6 +121,17 @@ struct state_key key_inbound_content(const struct sha256 *sha256)
     return key_text(TABLE_INBOUND_CONTENTS, span_of(sha256, sizeof *sha256));
 }
 
+struct state_key key_contest(const struct command_item *dishonor)
+{
+    uint8_t names[32];
+    be64_put(names, dishonor->trace);
+    be64_put(names + 8, dishonor->return_trace);
+    be64_put(names + 16, dishonor->original_trace);
+    be64_put(names + 24, (uint64_t)dishonor->amount.n);
+    struct sha256 sha256 = sha256_of(span_of(names, sizeof names));
+    return key_text(TABLE_CONTESTS, span_of(&sha256, sizeof sha256));
+}
+
 struct state_key key_modifiers(struct day day)
 {
     struct state_key k = key_table(TABLE_MODIFIERS);

@@ -49,6 +49,7 @@
  *   0x39   number(8)                  empty: it is an exception that waits for a person
  *   0x3a   size(1) originator day(4)  its debits of that day and what came back on it (rates.h)
  *   0x3b   file(8) originator         day(4) count(8): its debits in this file, and the day that they count for
+ *   0x3c   SHA-256 of what names a dishonor  seq(8) of the newest transfer that contests it; for ever
  *   0x40   seq(8)                     block_row: payments accepted together, from this one on. One of which anything
  *          has changed since has a row of its own (0x03, 0x05), and its bit in
  *   0x41   seq(8)                     mask(8) of those: 1 is the first one. None is there: none has; all of them: both rows go
@@ -105,6 +106,7 @@ enum state_table {
     TABLE_EXCEPTIONS,
     TABLE_RATES,
     TABLE_SHARES,
+    TABLE_CONTESTS,
     TABLE_BLOCKS = 0x40,
     TABLE_BLOCKS_LEFT,
     TABLE_FORMER = 0x48,
@@ -163,6 +165,8 @@ struct state_key key_link(uint64_t file, uint64_t other);
 struct state_key key_inbound_piece(uint64_t number, uint64_t from);
 struct state_key key_inbound_name(struct span dir, struct span name);
 struct state_key key_inbound_content(const struct sha256 *sha256);
+/* Of a dishonor, in whichever file it came. */
+struct state_key key_contest(const struct command_item *dishonor);
 struct state_key key_modifiers(struct day day);
 /* originator: or "originator/stream". day NONE: the prefix of all of it. */
 struct state_key key_tally(struct span originator, struct day day);

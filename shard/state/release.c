@@ -190,9 +190,11 @@ static enum sg_err end_shard(struct apply *a, const struct hold_row *h)
     if (err != SG_OK || h->file == 0) {
         return err != SG_OK ? err : apply_event(a, "shard.released", span_str(hold_subject(a, h)), fields, 3);
     }
-    struct state_key key = key_number(TABLE_FILES, h->file);
-    err = store_must(a->rows, &key, store_get_file(a->rows, h->file, a->arena, &f));
-    return err == SG_OK ? apply_event(a, "file.released", f.seal.name, fields, 3) : err;
+    err = store_get_file(a->rows, h->file, a->arena, &f);
+    if (err == SG_NOTFOUND) { /* The name is for people alone, and no reason to stop a shard. */
+        f.seal.name = span_str(arena_printf(a->arena, "file %" PRIu64, h->file));
+    }
+    return err == SG_OK || err == SG_NOTFOUND ? apply_event(a, "file.released", f.seal.name, fields, 3) : err;
 }
 
 /* No person holds this file for itself: say what does keep it, if anything. */

@@ -207,7 +207,8 @@ MUST_USE enum sg_err state_file_is_held(struct rows *r, const struct file_row *f
 /* Does it wait for the answer of who screens payments? */
 static inline bool transfer_is_screened(const struct transfer_row *t)
 {
-    return t->state == TRANSFER_HELD && t->held_index == t->index && span_is(t->held_why, HELD_FOR_SCREENING);
+    return t->state == TRANSFER_HELD && t->held_index == t->index && t->held_again_index == 0 &&
+           span_is(t->held_why, HELD_FOR_SCREENING);
 }
 
 /* A page of those that do, by number. SG_NOKEY: r->keys can't read them. */

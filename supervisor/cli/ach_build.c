@@ -44,6 +44,7 @@ struct building {
     FILE *built; /* Files are written together or not at all: they wait here. */
     struct kv kv;
     bool is_open; /* kv is. */
+    char why_closed[WHY_SIZE];
     json_t *files;
     uint64_t counts[FATES];
     json_t *first[FATES]; /* The id of the first with this fate. */
@@ -83,11 +84,10 @@ static enum cli_exit configure(struct cli *c, struct aba shard, struct bytes *se
 static enum sg_err open_store(void *impl, uint64_t sealed_count)
 {
     struct building *b = impl;
-    char why[WHY_SIZE];
     if (b->is_open) {
         kv_close(&b->kv);
     }
-    b->is_open = lmdb_kv_open_scratch(fileno(b->store), &b->kv, why, sizeof why) == SG_OK;
+    b->is_open = lmdb_kv_open_scratch(fileno(b->store), &b->kv, b->why_closed, sizeof b->why_closed) == SG_OK;
     progress_add(sealed_count - b->sealed_count);
     b->sealed_count = sealed_count;
     return b->is_open ? SG_OK : SG_IO;
@@ -96,6 +96,11 @@ static enum sg_err open_store(void *impl, uint64_t sealed_count)
 static enum cli_exit fail_trial(const struct building *b, enum sg_err err, const char *why)
 {
     progress_end();
+    if (!b->is_open) {
+        return cli_fail(b->cli, CLI_FAILED,
+                        "the scratch store, which maps 64 GiB of address space ('ulimit -v'): %s",
+                        b->why_closed);
+    }
     return err == SG_IO ? scratch_fail(b->cli, "the payments can't be stored")
                         : cli_fail(b->cli, CLI_FAILED, "%s", why);
 }

@@ -2,9 +2,11 @@
 #include "supervisor/cli/cli.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "proto/rows.h"
 #include "supervisor/cli/interrupt.h"
@@ -193,12 +195,23 @@ static enum cli_exit run(struct cli *c)
     return status == CLI_DONE ? c->verb->run(c) : status;
 }
 
+/* A file that is opened later must not become standard input or output. Each of these fails as a closed one does. */
+static void fill_closed_descriptors(void)
+{
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
+        if (fcntl(fd, F_GETFD) < 0) {
+            (void)open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+        }
+    }
+}
+
 enum cli_exit cli_main(int argc, char **argv)
 {
     struct cli c = {.arena = ARENA_INIT};
     char why[256];
     enum cli_exit status;
 
+    fill_closed_descriptors();
     memory_begin();
     tzset();
     if (argc == 2 && strcmp(argv[1], "--version") == 0) {

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -52,6 +53,17 @@ enum cli_exit scratch_rewind(const struct cli *c, FILE *f)
 
 /* --- Inputs ------------------------------------------------------------------------------------ */
 
+/* How the system says that a mapped file has become shorter, or that its disk has failed. */
+static void on_bus(int number)
+{
+    static const char text[] = "\nshardgate: a file was cut short, or could not be read, while it was in "
+                               "use: the output is not whole\n";
+    (void)number;
+    ssize_t written = write(STDERR_FILENO, text, sizeof text - 1);
+    (void)written;
+    _exit(CLI_FAILED);
+}
+
 static enum cli_exit map(const struct cli *c, int fd, struct input *in)
 {
     struct stat st;
@@ -60,6 +72,7 @@ static enum cli_exit map(const struct cli *c, int fd, struct input *in)
                                                             fd, 0)) == MAP_FAILED)) {
         return cli_fail(c, CLI_FAILED, "%s: %s", in->name, strerror(errno));
     }
+    CHECK(sigaction(SIGBUS, &(struct sigaction){.sa_handler = on_bus}, NULL) == 0);
     in->all = span_of(p, (size_t)st.st_size);
     return CLI_DONE;
 }

@@ -40,6 +40,12 @@ static json_t *act_text(const struct view *v, const struct proposal_row *p)
         bytes_printf(&words, "transfer ");
         bytes_append_span(&words, c.screen.id);
         reason = c.screen.reason;
+    } else if (c.kind == COMMAND_RELEASE && c.release.file != 0) {
+        bytes_printf(&words, "file %llu", (unsigned long long)c.release.file);
+        reason = c.release.reason;
+    } else if (c.kind == COMMAND_RELEASE && c.release.stream.n > 0) {
+        bytes_printf(&words, "stream " SPAN_FMT, SPAN_ARG(c.release.stream));
+        reason = c.release.reason;
     } else if (c.kind == COMMAND_RELEASE) {
         bytes_printf(&words, "%s%s", c.release.shard ? "shard" : "window ",
                      c.release.shard               ? ""

@@ -155,9 +155,14 @@ static json_t *command_summary(const struct command *c)
         return json_sprintf("file %llu attempt %llu", (unsigned long long)c->file.file,
                             (unsigned long long)c->file.attempt);
     case COMMAND_RELEASE:
-        return view_text(span_str(c->release.shard ? "shard" : c->release.window));
+        return view_text(span_str(c->release.payments    ? "payments"
+                                  : c->release.file != 0 ? "a file"
+                                  : c->release.shard     ? "shard"
+                                                         : c->release.window));
     case COMMAND_SUSPEND:
-        return view_text(span_str(c->suspend.shard ? "shard" : c->suspend.window));
+        return view_text(span_str(c->suspend.file != 0 ? "a file"
+                                  : c->suspend.shard   ? "shard"
+                                                       : c->suspend.window));
     case COMMAND_HOOK:
         return json_sprintf("%.*s to event %llu", (int)c->hook.name.n, (const char *)c->hook.name.p,
                             (unsigned long long)c->hook.to);

@@ -189,6 +189,9 @@ def test_two_persons_for_one_act():
         c.accept(transfers(A, 200))
         c.run("windows", "close", A)
         file = until("it is on its way", lambda: next((f for f in c.files(A) if f["state"] == "claimed"), None))
+        for words, what in ((("files", "release", file["id"], "--shard", A), f"file {file['id']}"), (("shards", "release", A), "shard")):
+            proposed = waiting(c, c.run(*words))
+            same(c.ask("proposals", "show", proposed, user="bob")["changes"], [what], "what the second person would let go")
         two = waiting(c, c.run("files", "cancel", file["id"], "--shard", A, "--reason", "wrong"))
         same(c.files(A)[0]["state"], "claimed", "the file after one person's word")
         rows = {p["id"]: p for p in c.ask("proposals", "list", user="bob")["proposals"]}

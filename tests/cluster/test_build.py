@@ -7,9 +7,10 @@ import json
 import os
 import random
 import string
+import subprocess
 
 import plain_ach
-from harness import A, B, ROOT, Cluster, check, main, routing_number, same, settings, transfer
+from harness import A, B, ROOT, Cluster, check, main, program, routing_number, same, settings, transfer
 from returned import returned
 
 BANK = {"routing_number": A, "destination_name": "FABLE BANK", "origin_name": "ACME ANVILS"}
@@ -163,7 +164,8 @@ def test_files_that_are_read_in_pieces():
         same((text.count("TRACE"), text.count(f" {A[:8]}000")), (1, 5000), "one table")
         same(len(c.ask("ach", "show", "a.ach", "--limit", 3)["entries"]), 3, "--limit")
         flat = made.replace("\n", "")
-        for form in (made.replace("\n", "\r\n"), flat, flat + "\n", base64.b64encode(made.encode()).decode()):
+        for form in (made.replace("\n", "\r\n"), flat, flat + "\n", base64.b64encode(made.encode()).decode(),
+                     base64.encodebytes(made.encode()).decode()):
             c.run("ach", "diff", "a.ach", "-", given=form)
         for broken, said in ((made[:-95 * 20], "without its control"), (made + "1\n", "behind the file control"), ("", "line 1")):
             done = c.run("ach", "show", "-", given=broken, status=1)
@@ -175,6 +177,26 @@ def test_files_that_are_read_in_pieces():
         rows = c.ask("ach", "diff", "a.ach", "-", given=build(c, others).stdout, status=1)["entries"]
         for name, more in (("a.ach", counted(payments) - counted(others)), ("standard input", counted(others) - counted(payments))):
             same(collections.Counter((e["amount_cents"], e["addenda"]) for e in rows if e["only_in"] == name), more, f"only in {name}")
+
+
+def test_files_that_are_compared_in_parts_or_cut_short():
+    with Cluster() as c:
+        lines = build(c, [transfer(A)]).stdout.splitlines(keepends=True)
+        entries = [f"{lines[2][:29]}{n:010d}{lines[2][39:]}" for n in range(1, 100_000)]
+        for name, some in (("a.ach", entries), ("b.ach", entries[:0:-1])):  # Controls are read, and not judged.
+            with open(os.path.join(c.dir, name), "w", encoding="ascii") as f:
+                f.writelines(lines[:2] + some + lines[3:])
+        same([(e["amount_cents"], e["only_in"]) for e in c.ask("ach", "diff", "a.ach", "b.ach", status=1)["entries"]],
+             [(1, "a.ach")], "the one that the other lacks")
+        with subprocess.Popen([program("shardgate"), "ach", "show", "a.ach"], cwd=c.dir, stdout=subprocess.PIPE,
+                              stderr=subprocess.PIPE, text=True) as shown:
+            shown.stdout.readline()
+            os.truncate(os.path.join(c.dir, "a.ach"), 0)
+            said = shown.communicate(timeout=60)[1]
+        check(shown.returncode == 1 and "cut short" in said, f"status {shown.returncode}: {said}")
+        closed = subprocess.run(["sh", "-c", 'exec "$0" ach show - <&-', program("shardgate")], capture_output=True, text=True,
+                                timeout=60, check=False)
+        check(closed.returncode == 1 and "standard input: Bad file" in closed.stderr, f"no standard input: {closed}")
 
 
 if __name__ == "__main__":

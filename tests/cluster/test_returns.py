@@ -114,6 +114,9 @@ def contested(c, bank):
     c.run("ach", "check", "-", given=third.decode())
     put(outbox, "SENT.ach", third)
     until("reconciled", lambda: c.ask("transfers", "show", paid[0]["id"], "--shard", A)["state"] == "reconciled")
+    place = [e.id for e in bank.files()[2].entries].index(paid[0]["id"])
+    put(outbox, "NOC.ach", returned(third, [(place, "C01", "4410025", None)]))
+    until("a change weighs more", lambda: c.ask("transfers", "show", paid[0]["id"], "--shard", A)["state"] == "changed")
 
 
 if __name__ == "__main__":

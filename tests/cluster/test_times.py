@@ -38,6 +38,9 @@ def test_windows_are_told():
         days = [datetime.date.fromisoformat(r["effective_date"]) for r in (first, live)]
         between = (days[0] + datetime.timedelta(n) for n in range(1, (days[1] - days[0]).days + 1))
         same(sum(map(is_banking_day, between)), 3, "banking days from a prenote to its payment")
+        c.run("windows", "close", A)
+        c.wait_files(A, "uploaded", 2)
+        check("next_window" in c.submit([transfer(A, account=prenote["account"], after_prenote=prenote["id"])])[0], "in a file")
 
 
 def test_the_door():

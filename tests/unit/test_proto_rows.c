@@ -99,6 +99,7 @@ static union row sample(enum row_kind kind)
                                            .held_index = 6,
                                            .released_index = 7,
                                            .held_until_ms = 8,
+                                           .held_again_index = 9,
                                            .held_why = span_str("on a list"),
                                            .refused = true,
                                            .stream = span_str("debits")};

@@ -237,25 +237,40 @@ static void what_is_held_up_does_not_go_late(void **state)
 
 /* --- Contested ------------------------------------------------------------------------------------------ */
 
-/* Another bank (12104288) dishonors the return of a debit that ours has made: item 3. */
-static void open_dishonored(struct world *w, const char *to, const char *end)
+/* What differs from the usual: this text at this place (from 0) of this line. */
+struct odd {
+    size_t line, at;
+    const char *text;
+};
+
+/* Another bank (12104288) dishonors the return of a debit that ours has made, behind a batch without entries: item 3. */
+static void open_odd(struct world *w, const char *to, const char *end, struct odd odd)
 {
     const char *const lines[] = {
         "101 091000019 1210428822611250800A094101",
-        "5225GAS AND LIGHT                       1112223334PPDGAS BILL        2611253291121042880000001",
+        "5200SOMEBODY ELSE                       9998887776CCDOTHER           2611253291121042880000001",
+        "8200000000",
+        "5200GAS AND LIGHT                       1112223334PPDGAS BILL        2611253291121042880000002",
         arena_printf(
             &w->arena,
             "626%s4410024          0000012345CUSTOMER 7     JANE DOE                1121042880000042", to),
         "799R68121042880000007      09100001   09100001000000932401                     121042880000042",
-        "8225000002",
+        "8200000002",
         "9"};
     struct bytes file = BYTES_NONE;
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
+        size_t at = file.n;
         bytes_printf(&file, "%-94s%s", lines[i], end);
+        memcpy(file.p + at + odd.at, odd.text, i == odd.line ? strlen(odd.text) : 0);
     }
     (void)at_bank_store(&w->rig, KEY, "DISHONOR", span_bytes(&file));
     at_bank_read(&w->rig, &w->arena);
     bytes_release(&file);
+}
+
+static void open_dishonored(struct world *w, const char *to, const char *end)
+{
+    open_odd(w, to, end, (struct odd){.text = ""});
 }
 
 static const char *our_bank(struct world *w)
@@ -327,6 +342,76 @@ static void a_contest_names_entry_return_and_dishonor(void **state)
     }
 }
 
+/* A contest is refused at once, or a file can be made with it. */
+static void what_the_other_bank_may_write(void **state)
+{
+    (void)state;
+    static const struct {
+        struct odd odd;
+        const char *written; /* NULL: refused. */
+    } rows[] = {
+        {{4, 1, "21"}, "\n5220GAS"},
+        {{4, 1, "56"}, "\n656"},
+        {{4, 54, "  JANE"}, "  JANE"},
+        {{3, 53, " Payroll "}, "PPDPAYROLL"},
+        {{3, 53, "REVERSAL"}, "REVERSAL"},
+        {{3, 50, "RCKREDEPCHECK"}, "RCK"},
+        {{3, 53, "        "}, NULL},
+        {{3, 50, "ppd"}, NULL},
+        {{3, 50, "COR"}, NULL},
+        {{3, 50, "RCK"}, NULL},
+        {{3, 4, "             "}, NULL},
+        {{3, 40, "0000000000"}, NULL},
+        {{5, 6, "000000000000000"}, NULL},
+        {{5, 38, "000000000000000"}, NULL},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct world w;
+        struct transfer t;
+        struct bytes file = BYTES_NONE;
+        struct ach_totals totals;
+        struct rows r;
+        char why[256];
+        open_world(&w);
+        open_odd(&w, our_bank(&w), "\n", rows[i].odd);
+        if (contest(&w, 3, "R72", 0, &t, why) != (rows[i].written != NULL ? SG_OK : SG_INVALID)) {
+            fail_msg("%s: %s", rows[i].odd.text, why);
+        }
+        if (rows[i].written != NULL) {
+            assert_int_equal(submit(&w, &t, SETTLED).outcome, OUTCOME_ACCEPTED);
+            uint64_t number = at_bank_seal(&w.rig, &second, &w.arena);
+            state_rig_read(&w.rig, &r);
+            assert_int_equal(state_file_rebuild(&r, number, &file, why, sizeof why), SG_OK);
+            state_rig_read_end(&r);
+            assert_int_equal(ach_verify(span_bytes(&file), VERIFY_ALL, &totals, why, sizeof why), SG_OK);
+            assert_non_null(strstr(arena_cstr(&w.arena, span_bytes(&file)), rows[i].written));
+        }
+        bytes_release(&file);
+        close_world(&w);
+    }
+}
+
+static void a_dishonor_in_two_files_is_contested_once(void **state)
+{
+    (void)state;
+    struct world w;
+    struct transfer t[2], again;
+    char why[256];
+    open_world(&w);
+    open_dishonored(&w, our_bank(&w), "\n");
+    open_odd(&w, our_bank(&w), "\n", (struct odd){0, 29, "0900"});
+    assert_int_equal(contest(&w, 3, "R72", 0, &t[0], why), SG_OK);
+    assert_int_equal(contest(&w, 4, "R72", 0, &t[1], why), SG_OK); /* Two persons at once. */
+    assert_int_equal(submit(&w, &t[0], SETTLED).outcome, OUTCOME_ACCEPTED);
+    assert_int_equal(submit(&w, &t[1], SETTLED).outcome, OUTCOME_REJECTED);
+    assert_int_equal(contest(&w, 4, "R72", 0, &again, why), SG_EXISTS);
+    struct command cancel = {.kind = COMMAND_CANCEL, .cancel = {.id = t[0].id}};
+    (void)at_bank_apply(&w.rig, &cancel);
+    assert_int_equal(submit(&w, &t[1], SETTLED).outcome, OUTCOME_ACCEPTED);
+    assert_int_equal(contest(&w, 3, "R72", 0, &again, why), SG_EXISTS);
+    close_world(&w);
+}
+
 static void what_can_not_be_contested(void **state)
 {
     (void)state;
@@ -373,6 +458,8 @@ int main(void)
         cmocka_unit_test(what_can_not_be_sent_back),
         cmocka_unit_test(a_contest_names_entry_return_and_dishonor),
         cmocka_unit_test(what_can_not_be_contested),
+        cmocka_unit_test(what_the_other_bank_may_write),
+        cmocka_unit_test(a_dishonor_in_two_files_is_contested_once),
         cmocka_unit_test(what_is_held_up_does_not_go_late),
     };
     hash_init();

@@ -460,6 +460,11 @@ static void test_a_hold_needs_a_clock(void **state)
     (void)command(n, a, hold);
     assert_int_equal(command_err, SG_OK);
     assert_int_equal(command_result_err, SG_UNAVAILABLE);
+    (void)command(
+        n, a,
+        (struct command){.kind = COMMAND_SCREEN,
+                         .screen = {SCREEN_HOLD, span_str("a"), span_str("look"), .for_ms = 60000}});
+    assert_int_equal(command_result_err, SG_UNAVAILABLE);
     n->clock.verdict = DUTY_CLOCK_GOOD;
     (void)command(n, a, hold);
     assert_int_equal(command_result_err, SG_OK);
