@@ -176,6 +176,8 @@ enum outcome { OUTCOME_NONE, OUTCOME_ACCEPTED, OUTCOME_FOLDED, OUTCOME_REJECTED,
 const char *outcome_name(enum outcome outcome); /* "accepted" ... */
 
 /* How the reason begins of one that has the id of another: programs tell it from other refusals by that. */
+#define REASON_AFTER_PRENOTE \
+    "it waits for the days of prenote " /* Of one that is accepted; the id follows. */
 #define REASON_ID_USED "id used "
 /* The same of an id whose payment was accepted, and removed after its retention. It must not get another id. */
 #define REASON_TOO_OLD "too old: "

@@ -147,6 +147,8 @@ static const struct wire_field returns_fields[] = {
     {10, WIRE_BOOL, AT(returns.is_last), 0, 1},
     {11, WIRE_SPAN, AT(returns.failed), 0, REASON_SIZE_MAX},
     {12, WIRE_MANY, AT(returns.answers), 0, ACK_ANSWERS_MAX, &answer_message, AT(returns.answers_count)},
+    {13, WIRE_I64, AT(returns.incoming_debit), 0, INCOMING_MAX_CENTS},
+    {14, WIRE_I64, AT(returns.incoming_credit), 0, INCOMING_MAX_CENTS},
 };
 static const struct wire_field decide_fields[] = {
     {1, WIRE_U64, AT(decide.item), 0, UINT64_MAX},

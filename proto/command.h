@@ -284,9 +284,10 @@ struct command {
             struct inbound_place upto; /* And now. */
             struct command_item *items;
             size_t items_count;      /* Up to RETURNS_ITEMS. */
-            uint64_t incoming_count; /* Entries that other banks have sent, of which nothing follows here. */
-            bool is_last;            /* The file is read to its end; */
-            struct span failed;      /* or nobody can read on: why. */
+            uint64_t incoming_count; /* Entries that other banks have sent, of which nothing follows here, */
+            struct cents incoming_debit, incoming_credit; /* and their sums. */
+            bool is_last;                                 /* The file is read to its end; */
+            struct span failed;                           /* or nobody can read on: why. */
             struct command_answer *answers;
             size_t answers_count; /* Up to ACK_ANSWERS_MAX: of a text about our files. */
         } returns;

@@ -42,6 +42,8 @@ static const struct wire_field transfer_fields[] = {
     {60, WIRE_U64, TRANSFER_AT(requeued_index), 0, UINT64_MAX},
     {61, WIRE_I64, TRANSFER_AT(held_until_ms), 0, INT64_MAX},
     {62, WIRE_U64, TRANSFER_AT(held_again_index), 0, UINT64_MAX},
+    {63, WIRE_SPAN, TRANSFER_AT(prenote), 0, TRANSFER_ID_SIZE_MAX},
+    {64, WIRE_U64, TRANSFER_AT(doubted), 0, UINT64_MAX},
 };
 
 #define FORMER_AT(member) offsetof(struct former_row, member)
@@ -336,7 +338,7 @@ static bool draft_is_valid(const void *in)
 }
 
 /* The highest field that each level has. */
-static const uint8_t transfer_last[] = {0, 10, 62};
+static const uint8_t transfer_last[] = {0, 10, 64};
 static const uint8_t former_last[] = {0, 1, 6};
 static const uint8_t fold_last[] = {0, 4, 5};
 static const uint8_t window_last[] = {0, 19, 20};

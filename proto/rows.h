@@ -63,6 +63,9 @@ struct transfer_row {
     int64_t held_until_ms; /* HELD by a person: Unix time at which that ends by itself; 0: it does not. */
     uint64_t
         held_again_index; /* Where a person made a hold longer, or took it over from the screening; 0: never. */
+    struct span
+        prenote; /* Id of the prenote that it waits for by the setting, as if it had after_prenote; or empty. */
+    uint64_t doubted; /* The newest exception that says that it came back; 0: none does. */
 };
 /* A payment in a file that the bank has rejected, as it was there. */
 struct former_row {
@@ -324,6 +327,7 @@ struct inbound_row {
     uint64_t rekeyed_bytes;          /* up to here. */
     enum inbound_kind found;         /* DONE: what it turned out to be; AUTO: nobody has said. */
     bool is_packed;                  /* Encrypted, or an archive: what is in it are files of their own. */
+    struct money incoming;           /* Entries that other banks have sent. */
 };
 
 /* Why an item of an inbound file has changed no payment. Numbers are stored: append only. */

@@ -45,10 +45,13 @@ static const struct wire_field inbound_fields[] = {
     {40, WIRE_U64, INBOUND_AT(read.records), 0, INBOUND_SIZE_MAX_BYTES},
     {41, WIRE_U32, INBOUND_AT(read.marks), 0, UINT32_MAX},
     {42, WIRE_BOOL, INBOUND_AT(is_packed), 0, 1},
+    {43, WIRE_U64, INBOUND_AT(incoming.count), 0, UINT64_MAX},
+    {44, WIRE_I64, INBOUND_AT(incoming.debit), 0, INT64_MAX},
+    {45, WIRE_I64, INBOUND_AT(incoming.credit), 0, INT64_MAX},
 };
 
 /* The highest field that each level has. */
-static const uint8_t inbound_last[] = {0, 1, 42};
+static const uint8_t inbound_last[] = {0, 1, 45};
 
 static const struct wire_message inbound_message = {
     .schema = &shardgate__v1__inbound_row__descriptor,

@@ -442,7 +442,7 @@ struct shard_settings {
 /* Do any of its rules know receivers again? */
 static inline bool shard_knows_receivers(const struct shard_settings *s)
 {
-    return s->hold_when_count + s->refuse_after_count > 0;
+    return s->hold_when_count + s->refuse_after_count + s->prenote_wait_days > 0;
 }
 
 /* What becomes of a payment to a bank that the Federal Reserve's directory of ACH participants does not have. */

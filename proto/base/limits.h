@@ -585,11 +585,13 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define INBOUND_WAIT_MS (15ull * 60000)      /* One that is empty, or ends in the middle, is told of then. */
 #define INBOUND_GIVE_UP_MS 3600000           /* And one of which only a part came. */
 #define INBOUND_NAME_SIZE_MAX 191            /* Of a file at the bank. */
-#define RETURNS_ITEMS 500                    /* Entries of such a file, applied by one command, at most; */
-#define RETURNS_ITEMS_USUAL 84               /* so many hold the writer for a millisecond, */
-#define RETURNS_EVERY_MS 3                   /* so often, while there are more; */
-#define RETURNS_AT_ONCE 8                    /* so many such commands are under way. */
-#define REQUEUE_MEMBERS 300                  /* Payments of a rejected file, put back by one command; */
+#define INCOMING_MAX_CENTS \
+    (AMOUNT_MAX_CENTS * (long long)(INBOUND_SIZE_MAX_BYTES / 40)) /* In one inbound file. */
+#define RETURNS_ITEMS 500      /* Entries of such a file, applied by one command, at most; */
+#define RETURNS_ITEMS_USUAL 84 /* so many hold the writer for a millisecond, */
+#define RETURNS_EVERY_MS 3     /* so often, while there are more; */
+#define RETURNS_AT_ONCE 8      /* so many such commands are under way. */
+#define REQUEUE_MEMBERS 300    /* Payments of a rejected file, put back by one command; */
 #define INBOUND_TROUBLE_MS \
     (4ll * 86400000)        /* status shows a failed or rejected file so long: over a long weekend. */
 #define REQUEUE_ENTRIES 200 /* so many can be named, when it is not all of them. */

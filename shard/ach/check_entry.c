@@ -216,6 +216,10 @@ void check_addenda(struct ach_check *c, const uint8_t *r)
         check_tell(c, ACH_RULE_ADDENDA, COLUMN(AR_REASON), "%s",
                    is_return ? "a return reason is R and two digits" : "a change code is C and two digits");
     }
+    if ((is_return || IS(r, AD_CODE, "98")) &&
+        memcmp(r + AR_TRACE_AT, c->entry + ED_TRACE_AT, ED_TRACE_SIZE) != 0) {
+        check_tell(c, ACH_RULE_TRACE, COLUMN(AR_TRACE), "the addenda's trace number is not its entry's");
+    }
     if (is_05 && DIGITS(r, AD_SEQUENCE, &n) && n != c->addenda) {
         check_tell(c, ACH_RULE_ADDENDA, COLUMN(AD_SEQUENCE), "the addenda sequence number is not %" PRIu64,
                    c->addenda);

@@ -142,6 +142,20 @@ static enum sg_err put_originator(struct rendering *r, enum letters letters)
     return put_text(r, r->settings->originators[0], letters);
 }
 
+/* The shard's name is its bank's. What no file's name may have becomes '-'. */
+static enum sg_err put_shard_name(struct rendering *r, enum letters letters)
+{
+    struct span name = r->settings->destination_name;
+    enum sg_err err = SG_OK;
+    r->has_later = true;
+    for (size_t i = 0; i < name.n && err == SG_OK; i++) {
+        uint8_t small = name.p[i] | 0x20;
+        bool is_plain = (small >= 'a' && small <= 'z') || (name.p[i] >= '0' && name.p[i] <= '9');
+        err = put_text(r, is_plain ? span_of(name.p + i, 1) : span_str("-"), letters);
+    }
+    return err;
+}
+
 /* What is a text, in which case matters. SG_NOTFOUND: it is none of them. */
 static enum sg_err put_named(struct rendering *r, struct span key)
 {
@@ -157,6 +171,9 @@ static enum sg_err put_named(struct rendering *r, struct span key)
     }
     if (span_is(key, "originator")) {
         return put_originator(r, letters);
+    }
+    if (span_is(key, "shard_name")) {
+        return put_shard_name(r, letters);
     }
     if (span_is(key, "endpoint")) {
         r->has_later = true;
@@ -207,11 +224,11 @@ static enum sg_err put_placeholder(struct rendering *r, struct span key)
     if (err != SG_NOTFOUND) {
         return err;
     }
-    (void)snprintf(
-        r->why, r->why_size,
-        "%s: unknown placeholder {%s}; known are routing_number, origin, originator, endpoint, date, "
-        "date:FORMAT, time, window, modifier, sequence%s",
-        r->key, span_cstr(key, text, sizeof text), r->more == NULL ? ", index" : r->more_known);
+    (void)snprintf(r->why, r->why_size,
+                   "%s: unknown placeholder {%s}; known are routing_number, shard_name, origin, originator, "
+                   "endpoint, date, "
+                   "date:FORMAT, time, window, modifier, sequence%s",
+                   r->key, span_cstr(key, text, sizeof text), r->more == NULL ? ", index" : r->more_known);
     return SG_INVALID;
 }
 

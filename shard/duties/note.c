@@ -98,6 +98,20 @@ unsigned note_outlook(struct submitter *q, const struct transfer *t, struct aren
     return is_late ? NOTE_SAME_DAY_LATE : 0;
 }
 
+void note_behind_prenote(struct submitter *q, const struct transfer *t, struct arena *a,
+                         struct submit_result *r)
+{
+    const size_t n = sizeof REASON_AFTER_PRENOTE - 1;
+    struct transfer waiting = *t;
+    waiting.after_prenote = span_of(r->reason.p + n, r->reason.n - n);
+    r->window = SPAN_NONE;
+    r->closes_ms = 0;
+    r->effective_day = 0;
+    if (q->env->is_ready && q->env->settings != NULL) {
+        (void)note_outlook(q, &waiting, a, r);
+    }
+}
+
 enum sg_err note_participant(const struct submitter *q, const struct transfer *t, struct arena *a,
                              struct submit_result *r, char *why, size_t why_size)
 {

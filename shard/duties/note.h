@@ -16,6 +16,10 @@ enum note {
  * has a day of its own. Answers bits of enum note. */
 unsigned note_outlook(struct submitter *q, const struct transfer *t, struct arena *a,
                       struct submit_result *r);
+/* The same anew, when the answer says that t waits for a prenote that it has not named. Without a window where the rows do not
+ * show that prenote yet. */
+void note_behind_prenote(struct submitter *q, const struct transfer *t, struct arena *a,
+                         struct submit_result *r);
 /* What the Federal Reserve's directory says of t's bank, if the settings ask it: r->note has what its sender should
  * know. SG_INVALID: it is refused; why is a sentence. What takes a payment back goes where that went, and one of a
  * NACHA file goes with the others. */

@@ -308,6 +308,9 @@ static void part_answer(struct submit_entry *e, const struct part *p, const stru
             r->closes_ms = outlook.closes_ms;
             r->effective_day = outlook.effective_day;
         }
+        if (r->outcome == OUTCOME_ACCEPTED && reason_begins(r->reason, REASON_AFTER_PRENOTE)) {
+            note_behind_prenote(e->queue, &s->transfers[e->places[i]], &answers_of(s)->texts, r);
+        }
         r->id = s->transfers[e->places[i]].id;
         r->shard = e->queue->env->routing_number;
         r->reason = arena_dup(&answers_of(s)->texts, results[i].reason);

@@ -199,6 +199,9 @@ enum sg_err state_dishonor(struct rows *r, uint64_t number, struct span code, st
                         ? "this is a dishonor: 'shardgate returns contest' answers it"
                         : "this is no return: 'shardgate returns list' tells their numbers");
     }
+    err = err == SG_OK && item.fault == ITEM_FAULT_UNKNOWN
+              ? SG_NOTFOUND
+              : err; /* Its last seven digits may be a payment's. */
     err = err == SG_OK ? payment_of(r, &item.item, a, &payment, &settings) : err;
     if (err == SG_NOTFOUND) {
         return fail(why, why_size, "no payment here has its trace number: have your bank dishonor it");
@@ -251,10 +254,10 @@ enum sg_err state_contest(struct rows *r, uint64_t number, struct span code, str
     uint8_t records[3][ACH_RECORD_SIZE];
     enum sg_err err = state_item(r, number, a, &item);
     if (err == SG_NOTFOUND || (err == SG_OK && !is_contest(&item))) {
-        return fail(
-            why, why_size,
-            "this is no dishonor of a return that our bank has made: 'shardgate exceptions list' shows "
-            "those as kind dishonored");
+        return fail(why, why_size,
+                    "this is no dishonor of a return that our bank has made: 'shardgate exceptions list -o "
+                    "wide' shows "
+                    "those as kind dishonored");
     }
     err = err == SG_OK ? find_answer(r, &item, a, out) : err;
     err = err == SG_OK ? state_settings(r, 0, a, &settings) : err;

@@ -91,13 +91,16 @@ static const struct {
      "and inbound file {before#} stays as it was; ask the bank if both are meant"},
     {"inbound.failed", "inbound file {number#} is not taken: {reason}"},
     {"inbound.retried", "inbound file {number#} is tried again[by?, by {by}]"},
+    {"inbound.incoming",
+     "inbound file {number#} has {entries#} entries of other banks: debit {debit$}, credit {credit$}"},
     {"inbound.done", "inbound file {number#}[kind? ({kind})] is read: {items#} items[odd?, and {odd#} that "
                      "need a person]"},
     {"transfer.returned",
      "it came back: {reason} ({code}), a {side} of {amount$}[settled?, settled on {settled}]; item {item#}"},
     {"transfer.prenote_failed", "the receiver's bank refuses such payments: {reason} ({code}); item {item#}"},
-    {"transfer.changed", "paid, but the next one must be changed: {reason} ({code}); 'shardgate returns show "
-                         "ABA {item#}' tells how"},
+    {"transfer.changed",
+     "paid, but the next one must be changed: {reason} ({code}); 'shardgate returns show' "
+     "of item {item#} tells how"},
     {"receiver.allowed", "its account may be paid again[reason?: {reason}][by?, by {by}]"},
     {"file.requeued", "{entries#} of its payments go with the next file: debit {debit$}, credit {credit$}"
                       "[reason?; the bank has written: {reason}][by?, by {by}]"},

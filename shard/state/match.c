@@ -163,6 +163,15 @@ static enum sg_err returned(struct matching *m, const struct command_item *i, ui
     const size_t count = sizeof fields / sizeof fields[0];
     enum sg_err err = store_put_transfer(a->rows, row, &a->scratch);
     err = err == SG_OK ? receiver_shut(a, &m->settings, row, i->reason, number) : err;
+    bool is_back = false; /* A person has accepted the return all the same. */
+    err = err == SG_OK ? is_reversed(m, row, &is_back) : err;
+    if (err == SG_OK && is_back) {
+        err = apply_event(
+            a, "alert", t->id,
+            EVENT_FIELDS(event_text(
+                "reason", "it came back, and a reversal of it has gone out: unless the bank returns the "
+                          "reversal, the money has moved back twice")));
+    }
     if (err != SG_OK || !t->prenote) {
         return err != SG_OK ? err : apply_event(a, "transfer.returned", t->id, fields, count);
     }
@@ -279,6 +288,13 @@ enum sg_err match_item(struct matching *m, const struct command_item *i, uint64_
     if (err == SG_OK && *fault == ITEM_FAULT_NONE && i->kind == ITEM_RETURN && forgiven == MATCH_STRICT) {
         err = is_reversed(m, &row, &is_back);
         *fault = is_back ? ITEM_FAULT_REVERSED : ITEM_FAULT_NONE;
+    }
+    bool is_doubted = i->kind == ITEM_RETURN && forgiven == MATCH_STRICT && !is_former && row.returned == 0 &&
+                      *fault != ITEM_FAULT_NONE && *fault != ITEM_FAULT_UNKNOWN;
+    if (err == SG_OK &&
+        is_doubted) { /* Its money may be back: nobody reverses it before a person has decided. */
+        row.doubted = number;
+        return store_put_transfer(m->a->rows, &row, &m->a->scratch);
     }
     return err == SG_OK && *fault == ITEM_FAULT_NONE ? act(m, i, number, &row, &t, fault) : err;
 }

@@ -99,7 +99,7 @@ static enum sg_err judge(struct rows *r, const struct window_row *w, const struc
         return SG_OK; /* It was in a file then, which the bank has rejected since. */
     }
     struct transfer t;
-    enum sg_err err = store_content(r, row, a, &t);
+    enum sg_err err = store_member_content(r, row, a, &t);
     if (err != SG_OK) {
         return err;
     }
@@ -342,7 +342,7 @@ enum sg_err file_source_next(struct file_source *s, uint64_t seq, struct transfe
     if (err == SG_OK) {
         err = store_must(s->rows, &key, store_get_transfer(s->rows, seq, &s->scratch, &s->row));
     }
-    return err == SG_OK ? store_content(s->rows, &s->row, &s->scratch, out) : err;
+    return err == SG_OK ? store_member_content(s->rows, &s->row, &s->scratch, out) : err;
 }
 
 static enum sg_err get_content(void *impl, const struct ach_entry *e, struct transfer *out)

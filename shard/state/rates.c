@@ -32,7 +32,7 @@ static struct rates_tally *tally_of(struct apply *a, struct rates_count *c, stru
 
 static bool counts(const struct transfer *t)
 {
-    return t->side == SIDE_DEBIT && t->amount.n > 0 && t->sec != SEC_RCK;
+    return t->side == SIDE_DEBIT && t->amount.n > 0 && t->sec != SEC_RCK && t->dishonors == 0;
 }
 
 void rates_sent(struct apply *a, struct rates_count *c, const struct transfer *t)

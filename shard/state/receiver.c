@@ -111,7 +111,7 @@ static const char *say_shut(struct apply *a, const struct receivers *r, const st
     char aba[ABA_TEXT_SIZE];
     return arena_printf(a->arena,
                         "account: a payment to it came back: 'shardgate returns show %s %llu' says why, and "
-                        "'receivers allow' with the same words lets it be paid again",
+                        "'receivers allow' with the same two numbers lets it be paid again",
                         aba_text(t->routing_number, aba), (unsigned long long)r->shut_by);
 }
 
@@ -170,6 +170,36 @@ enum sg_err receivers_count(struct apply *a, const struct receivers *r, bool is_
     enum sg_err err = put_account(a, r, r->is_known || teaches, r->last_count + (r->last_count < UINT32_MAX));
     return err == SG_OK && teaches ? put_person(a, r->print) : err;
 }
+
+/* --- Prenotes --------------------------------------------------------------------------------- */
+
+static struct state_key key_prenote(struct span print)
+{
+    uint8_t part[RECEIVER_PART_SIZE + 1] = {0};
+    memcpy(part, account_of(print).p, RECEIVER_PART_SIZE);
+    return key_receiver(print.p[0], span_of(part, sizeof part));
+}
+
+enum sg_err receivers_prenote(struct apply *a, const struct receivers *r, const struct transfer *t,
+                              struct span *id)
+{
+    *id = SPAN_NONE;
+    if (r->print.n == 0 || r->shard->prenote_wait_days == 0 || transfer_original(t).n > 0) {
+        return SG_OK;
+    }
+    struct state_key key = key_prenote(r->print);
+    if (t->prenote) {
+        return rows_put(a->rows, key_span(&key), t->id);
+    }
+    enum sg_err err = rows_get(a->rows, key_span(&key), id);
+    if (err == SG_OK && (id->n == 0 || id->n > TRANSFER_ID_SIZE_MAX)) {
+        return store_corrupt(a->rows, &key, "no id of a prenote");
+    }
+    *id = err == SG_OK ? arena_dup(a->arena, *id) : SPAN_NONE;
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+/* --- What people and banks say of a receiver ---------------------------------------------------------- */
 
 enum sg_err receiver_decided(struct apply *a, const struct transfer_row *row, bool is_good)
 {

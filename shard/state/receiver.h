@@ -33,6 +33,10 @@ MUST_USE enum sg_err receivers_judge(struct apply *a, struct receivers *r, const
                                      size_t place, const char **refused, struct span *held);
 /* It was accepted, after receivers_judge(). */
 MUST_USE enum sg_err receivers_count(struct apply *a, const struct receivers *r, bool is_held);
+/* Of one that is accepted where prenote_wait is set. A prenote is noted as its account's newest. Of a payment that names no
+ * other one, *id is that prenote's, in the arena; else empty. */
+MUST_USE enum sg_err receivers_prenote(struct apply *a, const struct receivers *r, const struct transfer *t,
+                                       struct span *id);
 /* Somebody has let it go (or refused it). */
 MUST_USE enum sg_err receiver_decided(struct apply *a, const struct transfer_row *row, bool is_good);
 /* This payment came back, with that item: if its code is one of refuse_after, no other to its account is accepted. */

@@ -19,11 +19,19 @@ static bool is_harmless(struct span why)
 
 const char *item_advice(const struct item_row *item)
 {
-    if (item->item.kind == ITEM_DISHONORED && item->fault != ITEM_FAULT_NONE) {
+    if (item->dishonored_by != 0 && item->fault != ITEM_FAULT_NONE) {
+        return "our bank's answer is submitted ('returns show' names it): resolve this once that is at the "
+               "bank";
+    }
+    if (item->item.kind == ITEM_DISHONORED && item->fault == ITEM_FAULT_UNKNOWN) {
         return "if our bank's return was right, insist within two banking days ('returns contest'); else "
                "book it by hand";
     }
-    switch (item->fault) {
+    bool can_be_accepted =
+        item->item.kind == ITEM_RETURN || item->item.kind == ITEM_CHANGE || item->item.kind == ITEM_ENTRY;
+    bool is_of_payment = item->fault != ITEM_FAULT_NONE && item->fault != ITEM_FAULT_UNREADABLE &&
+                         item->fault != ITEM_FAULT_UNKNOWN;
+    switch (is_of_payment && !can_be_accepted ? ITEM_FAULT_PERSON : item->fault) {
     case ITEM_FAULT_UNREADABLE:
         return is_harmless(item->item.why) ? "nothing is to be booked: ask the bank to mend its files, or "
                                              "forgive this by inbound_lenient"
@@ -139,6 +147,10 @@ static enum sg_err apply_items(struct apply *a, struct inbound_row *f)
     if (err == SG_OK) {
         bool is_text = f->kind == INBOUND_ACKS || c->returns.answers_count > 0;
         uint64_t count = c->returns.items_count + c->returns.answers_count + c->returns.incoming_count;
+        f->incoming.count +=
+            c->returns.incoming_count; /* A file has too few entries for these to overflow. */
+        f->incoming.debit.n += c->returns.incoming_debit.n;
+        f->incoming.credit.n += c->returns.incoming_credit.n;
         f->found = is_text ? INBOUND_ACKS : found_kind(c, f->found);
         err = inbound_read_up_to(a, f, &c->returns.upto, count - odd, odd);
     }

@@ -240,6 +240,8 @@ static enum sg_err take_item(struct returns_read *read, const struct ach_item *i
     enum sg_err err = SG_OK;
     if (item->kind == ITEM_ENTRY && (read->is_incoming || out.original_trace / TRACE_PREFIX != read->odfi)) {
         c->returns.incoming_count++;
+        (item->side == SIDE_DEBIT ? &c->returns.incoming_debit : &c->returns.incoming_credit)->n +=
+            item->amount.n;
         return SG_OK;
     }
     if (item->kind != ITEM_UNREADABLE) {

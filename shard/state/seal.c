@@ -330,7 +330,7 @@ static enum sg_err seal_member(struct apply *a, const struct seal_work *s, size_
     if (err != SG_OK) {
         return err;
     }
-    err = store_content(a->rows, &row, scratch, &t);
+    err = store_member_content(a->rows, &row, scratch, &t);
     if (err != SG_OK) {
         return err;
     }

@@ -276,6 +276,16 @@ enum sg_err store_content(struct rows *r, const struct transfer_row *row, struct
     return store_decoded(r, &key, "transfer", err);
 }
 
+enum sg_err store_member_content(struct rows *r, const struct transfer_row *row, struct arena *a,
+                                 struct transfer *out)
+{
+    enum sg_err err = store_content(r, row, a, out);
+    if (err == SG_OK && row->prenote.n > 0) {
+        out->after_prenote = row->prenote;
+    }
+    return err;
+}
+
 enum sg_err store_get_fold(struct rows *r, struct span id, struct fold_row *out)
 {
     struct span value;

@@ -47,6 +47,10 @@ MUST_USE enum sg_err store_remove_transfer(struct rows *r, uint64_t seq, struct 
 /* The transfer that a row holds; decrypted with r->keys, if there are any: SG_NOKEY. */
 MUST_USE enum sg_err store_content(struct rows *r, const struct transfer_row *row, struct arena *a,
                                    struct transfer *out);
+/* The same as it goes into a file: a payment that waits for a prenote by the setting has after_prenote. That is not what
+ * was submitted, and must not be encoded again. */
+MUST_USE enum sg_err store_member_content(struct rows *r, const struct transfer_row *row, struct arena *a,
+                                          struct transfer *out);
 /* id of any size. */
 MUST_USE enum sg_err store_get_fold(struct rows *r, struct span id, struct fold_row *out);
 /* The digest that it stands for: of the transfer's encoding, as long as that is there. */

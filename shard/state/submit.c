@@ -202,7 +202,8 @@ static struct span traced(const struct apply *a, struct state_submission *s)
 static bool is_like_others(const struct apply *a, const struct transfer *t, const struct transfer_row *row)
 {
     return a->command->level >= LEVEL_BLOCKS && row->state == TRANSFER_PENDING &&
-           transfer_original(t).n == 0 && row->traced.n == 0 && row->encoded.n <= BLOCK_SIZE_MAX_BYTES / 4;
+           transfer_original(t).n == 0 && row->prenote.n == 0 && row->traced.n == 0 &&
+           row->encoded.n <= BLOCK_SIZE_MAX_BYTES / 4;
 }
 
 static enum sg_err add_to_block(struct apply *a, struct state_submission *s, const struct transfer_row *row,
@@ -217,8 +218,28 @@ static enum sg_err add_to_block(struct apply *a, struct state_submission *s, con
     return err;
 }
 
+/* With prenote_wait a payment waits for its account's prenote without naming it. *id: that one's; empty: there is none whose
+ * days still run. One that was cancelled, or that the bank has answered, has no more days. */
+static enum sg_err find_prenote(struct apply *a, struct state_submission *s, const struct transfer *t,
+                                struct span *id)
+{
+    struct transfer_row row;
+    struct transfer dated = {.after_prenote = SPAN_NONE, .effective_date = DAY_NONE};
+    enum sg_err err = receivers_prenote(a, &s->receivers, t, id);
+    if (err != SG_OK || id->n == 0) {
+        return err;
+    }
+    err = block_store(a->rows, &s->block, &a->scratch); /* It may have come with this command. */
+    err = err == SG_OK ? state_transfer_by_id(a->rows, *id, a->arena, &row) : err;
+    dated.after_prenote = *id;
+    bool runs = err == SG_OK && row.state != TRANSFER_CANCELLED && row.returned + row.changed == 0 &&
+                (!reversal_is_due(&s->settings, &row, &dated) || dated.effective_date.n > s->receivers.day.n);
+    *id = runs ? *id : SPAN_NONE;
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
 static enum sg_err store_accepted(struct apply *a, struct state_submission *s, const struct transfer *t,
-                                  struct span held)
+                                  struct span held, struct span prenote)
 {
     struct transfer_row row = {
         .seq = a->counters.next_seq,
@@ -232,6 +253,7 @@ static enum sg_err store_accepted(struct apply *a, struct state_submission *s, c
         .receiver = s->receivers.print,
         .stream = s->stream,
         .traced = traced(a, s),
+        .prenote = prenote,
     };
     struct fold_row fold = {.seq = row.seq, .index = a->index};
     if (a->command->level < LEVEL_BLOCKS) {
@@ -297,7 +319,12 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     if (err == SG_OK) {
         err = apply_key(a, transfer_key(t));
     }
-    return err == SG_OK ? store_accepted(a, s, t, held) : err;
+    struct span prenote = SPAN_NONE;
+    err = err == SG_OK ? find_prenote(a, s, t, &prenote) : err;
+    if (prenote.n > 0 && held.n == 0) {
+        result->reason = span_str(arena_printf(a->arena, REASON_AFTER_PRENOTE SPAN_FMT, SPAN_ARG(prenote)));
+    }
+    return err == SG_OK ? store_accepted(a, s, t, held, prenote) : err;
 }
 
 static enum sg_err accept_reversal(struct apply *a, struct state_submission *s, const struct transfer *t,

@@ -148,6 +148,24 @@ static enum cli_exit mark(struct diff *d, FILE *part)
 
 /* --- Printing ------------------------------------------------------------------------------------------ */
 
+/* What two entries can differ in besides the columns, as one text. Addenda of other types may have accounts. */
+static json_t *rest_json(const struct ach_parsed_batch *b, const struct ach_parsed_entry *e)
+{
+    const struct span texts[] = {e->individual_id, e->discretionary, b->company_name,    b->company_id,
+                                 b->description,   b->discretionary, b->descriptive_date};
+    struct bytes out = BYTES_NONE;
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0] + e->addenda_count; i++) {
+        const struct ach_parsed_addenda *a =
+            i < sizeof texts / sizeof texts[0] ? NULL : &e->addenda[i - sizeof texts / sizeof texts[0]];
+        struct span text = a == NULL ? texts[i] : a->type == 5 ? a->text : a->reason;
+        bytes_append_span(&out, span_str(out.n > 0 && text.n > 0 ? ", " : ""));
+        bytes_append_span(&out, text);
+    }
+    json_t *o = view_text(span_bytes(&out));
+    bytes_release(&out);
+    return o;
+}
+
 /* Both files side by side, so that an entry that was changed stands next to what it was. */
 static json_t *next_difference(void *impl, enum cli_exit *status)
 {
@@ -167,6 +185,7 @@ static json_t *next_difference(void *impl, enum cli_exit *status)
         if ((d->marks[place / 8] & 1u << place % 8) != 0) {
             json_t *row = ach_entry_json(d->cli, f->batch, f->entry);
             view_add(row, "only_in", view_text(span_str(f->input.name)));
+            view_add(row, "rest", rest_json(f->batch, f->entry));
             d->marks_count--;
             return row;
         }

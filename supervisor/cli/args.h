@@ -44,7 +44,8 @@
     X(OPTION_STANDBY, "standby", 0, NULL, "on another site: it follows everything, and votes nowhere")       \
     X(OPTION_ARCHIVE, "archive", 0, "DIR", "read what 'shardgate export --out' wrote")                       \
     X(OPTION_BEFORE, "before", 0, "DAY", "only what ended before it, like 2026-11-30")                       \
-    X(OPTION_TTL, "ttl", 0, "TIME", "so long it stands, like 30m, 4h or 2d (default: 4h; a drill: 5s)")      \
+    X(OPTION_TTL, "ttl", 0, "TIME",                                                                          \
+      "so long it stands, like 30m or 2d; of payments also never (default: 4h; a drill: 5s)")                \
     X(OPTION_AS, "as", 0, "WORD",                                                                            \
       "what the bank has: uploaded or abandoned; of an exception: accepted; of a return: R68, R73")          \
     X(OPTION_NODE, "node", 0, "NAME", "only shards led by this node")                                        \

@@ -58,6 +58,8 @@ static const char *const examples[] = {
     "transfers trace acme-2026-0018",
     "transfers find --name smith --date 2026-11-30",
     "transfers cancel acme-2026-0018 --reason \"sent twice\"",
+    "transfers retry 231380104 rent-2026-11 rent-2026-11-again",
+    "transfers correct 231380104 rent-2026-11 rent-2026-12 --amount 1200",
     "transfers hold 231380104 acme-2026-0018 --reason \"looks wrong\"",
     "transfers release 231380104 acme-2026-0018",
     "transfers refuse 231380104 acme-2026-0018 --reason fraud",

@@ -377,6 +377,7 @@ static const struct column ach_differences[] = {
     {"NAME", "name", CELL_TEXT},
     {"ID", "individual_id", CELL_TEXT, true},
     {"TRACE", "trace", CELL_TEXT, true},
+    {"REST", "rest", CELL_TEXT},
 };
 static const struct column ach_files[] = {
     {"FILE", "name", CELL_TEXT},

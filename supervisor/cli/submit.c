@@ -9,6 +9,7 @@
 #include "supervisor/cli/progress.h"
 #include "supervisor/cli/submit.h"
 #include "supervisor/cli/verbs.h"
+#include "supervisor/verbs/view.h"
 
 /* All of an input, by routing number. */
 struct grouped {
@@ -96,4 +97,39 @@ enum cli_exit run_submit(struct cli *c)
     }
     bytes_release(&text);
     return status;
+}
+
+/* --- A payment that is made of another one ------------------------------------------------------- */
+
+/* The person names the new id, so that the same command again folds, and never makes a second payment. */
+static enum cli_exit submit_about(struct cli *c, const char *key)
+{
+    const char *amount = c->args.option[OPTION_AMOUNT];
+    struct cents cents = {0};
+    struct aba shard;
+    if (!cli_aba(c, c->args.words[0], &shard)) {
+        return CLI_USAGE;
+    }
+    if (amount != NULL && !view_dollars(span_str(amount), &cents)) {
+        return cli_fail(c, CLI_USAGE, "--amount %.64s: dollars are expected, like 1250 or 1250.75", amount);
+    }
+    json_t *o = json_pack("{s:o,s:o,s:o*}", "id", table_json(span_str(c->args.words[2])), key,
+                          table_json(span_str(c->args.words[1])), "amount",
+                          amount == NULL ? NULL : json_integer(cents.n));
+    char *text = json_dumps(o, JSON_COMPACT);
+    CHECK(text != NULL);
+    enum cli_exit status = submit(c, span_str(text), shard, "the command");
+    free(text); /* jansson's own allocator. */
+    json_decref(o);
+    return status;
+}
+
+enum cli_exit run_retry(struct cli *c)
+{
+    return submit_about(c, "retries");
+}
+
+enum cli_exit run_correct(struct cli *c)
+{
+    return submit_about(c, "corrects");
 }

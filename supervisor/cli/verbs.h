@@ -107,9 +107,11 @@ enum cli_exit run_top(struct cli *c);      /* verbs_balance.c */
 enum cli_exit top_measure(struct cli *c, bool (*wait)(int ms), json_t **out);
 enum cli_exit run_screen_top(struct cli *c); /* verbs_top.c */
 enum cli_exit run_rebalance(struct cli *c);
-enum cli_exit run_hold(struct cli *c);   /* shards, windows and files hold. verbs_screen.c */
-enum cli_exit run_screen(struct cli *c); /* ABA ID...: hold, release, refuse. verbs_screen.c */
-enum cli_exit run_file(struct cli *c);   /* F: totals, cancel. */
+enum cli_exit run_retry(struct cli *c);   /* ABA ID NEW_ID. submit.c */
+enum cli_exit run_correct(struct cli *c); /* The same. */
+enum cli_exit run_hold(struct cli *c);    /* shards, windows and files hold. verbs_screen.c */
+enum cli_exit run_screen(struct cli *c);  /* ABA ID...: hold, release, refuse. verbs_screen.c */
+enum cli_exit run_file(struct cli *c);    /* F: totals, cancel. */
 enum cli_exit run_file_show(struct cli *c);
 enum cli_exit run_file_get(struct cli *c);
 enum cli_exit run_file_reverse(struct cli *c);

@@ -65,6 +65,8 @@ json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state);
 /* transfers find: as the list, newest first; what is asked for must all be so: a part of the receiver's name,
  * an amount ("12.50"), a trace number (its last seven digits or all 15), the day of acceptance. */
 json_t *view_find(struct view *v, const struct view_args *args);
+/* "1250", "1250.75": as tables show money. false: it is none, or zero. */
+bool view_dollars(struct span text, struct cents *out);
 /* transfers trace ID: the transfer, "file_name","file_state","window","batch","trace_number" (all 15 digits),
  * "attempts","uploaded_at" if it is in a file, and "steps":[{"what","time","index","text"}]: all that happened
  * to it from acceptance to the bank. */

@@ -19,18 +19,13 @@ static bool number_parse(const char *text, size_t digits_max, uint64_t *out)
     return n > 0 && n <= digits_max && text[n] == '\0';
 }
 
-/* "1250", "1250.75": as tables show money. */
-static bool amount_parse(struct view *v, struct span text, struct cents *out)
+bool view_dollars(struct span text, struct cents *out)
 {
     char dollars[24];
     uint64_t n = 0;
     uint64_t cents = 0;
     char *dot;
 
-    *out = (struct cents){0};
-    if (text.n == 0) {
-        return true;
-    }
     (void)span_cstr(text, dollars, sizeof dollars);
     dot = strchr(dollars, '.');
     bool has_cents = dot != NULL && strlen(dot) == 3 && number_parse(dot + 1, 2, &cents);
@@ -38,10 +33,17 @@ static bool amount_parse(struct view *v, struct span text, struct cents *out)
         *dot = '\0';
     }
     if ((dot != NULL && !has_cents) || !number_parse(dollars, 10, &n) || n + cents == 0) {
-        return view_fail(v, SG_INVALID, "amount: dollars like 1250 or 1250.75");
+        return false;
     }
     out->n = (int64_t)(n * 100 + cents);
     return true;
+}
+
+static bool amount_parse(struct view *v, struct span text, struct cents *out)
+{
+    *out = (struct cents){0};
+    return text.n == 0 || view_dollars(text, out) ||
+           view_fail(v, SG_INVALID, "amount: dollars like 1250 or 1250.75");
 }
 
 /* Transfers of a day lie together: the ledger says where. Those of a time before there was one are told

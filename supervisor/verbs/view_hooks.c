@@ -10,11 +10,18 @@ json_t *view_event(const struct event_row *e)
     json_t *o = json_pack("{s:I,s:I,s:o,s:o,s:o,s:o}", "cursor", (json_int_t)e->cursor, "index",
                           (json_int_t)e->index, "time", view_time(e->time_ms), "kind", view_text(e->kind),
                           "subject", view_text(e->subject), "text", view_text(span_bytes(&text)));
+    json_t *fields = json_object();
     for (size_t i = 0; i < e->fields_count; i++) {
-        if (span_is(e->fields[i].name, ARG_TRACEPARENT)) {
-            view_add(o, ARG_TRACEPARENT, view_text(e->fields[i].text));
+        const struct event_field *f = &e->fields[i];
+        char name[NAME_SIZE_MAX + 1];
+        if (span_is(f->name, ARG_TRACEPARENT)) {
+            view_add(o, ARG_TRACEPARENT, view_text(f->text));
+        } else if (span_is_printable(f->name) && (f->text.n > 0 || f->number != 0)) {
+            view_add(fields, span_cstr(f->name, name, sizeof name),
+                     f->text.n > 0 ? view_text(f->text) : view_number(f->number));
         }
     }
+    view_add(o, "fields", fields);
     bytes_release(&text);
     return o;
 }

@@ -17,6 +17,12 @@ static json_t *inbound_json(const struct inbound_row *f)
     view_add(o, "lines", view_number(f->read.line));
     view_add(o, "items", view_number(f->items_count));
     view_add(o, "odd", view_number(f->odd_count));
+    if (f->incoming.count > 0) {
+        view_add(o, "incoming",
+                 json_pack("{s:o,s:I,s:I}", "entries", view_number(f->incoming.count), "debit_cents",
+                           (json_int_t)f->incoming.debit.n, "credit_cents",
+                           (json_int_t)f->incoming.credit.n));
+    }
     view_add(o, "same_as", f->same_as != 0 ? view_number(f->same_as) : json_null());
     view_add(o, "by", view_text(f->by));
     view_add(o, "reason", view_text(f->reason));

@@ -40,7 +40,7 @@ static json_t *item_json(const struct view *v, const struct item_row *row)
     view_add(o, "item", view_number(row->number));
     view_add(o, "kind", json_string(item_kind_name(i->kind)));
     view_add(o, "state", json_string(state_of(row)));
-    view_add(o, "transfer", payment_id(v, i->seq));
+    view_add(o, "transfer", payment_id(v, row->fault == ITEM_FAULT_UNKNOWN ? 0 : i->seq));
     view_add(o, "code", view_text(i->reason));
     view_add(o, "reason", i->why.n > 0 ? view_text(i->why) : json_string(ach_reason_text(i->reason)));
     view_add(o, "side", json_string(side_name(i->side)));
@@ -282,6 +282,9 @@ void view_came_back(const struct view *v, json_t *o, const struct transfer_row *
 {
     if (row->returned != 0) {
         view_add(o, "returned", item_summary(v, row->returned));
+    }
+    if (row->doubted != 0 && row->returned == 0) {
+        view_add(o, "exception", view_number(row->doubted));
     }
     if (row->changed != 0) {
         view_add(o, "changed", item_summary(v, row->changed));

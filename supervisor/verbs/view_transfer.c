@@ -162,6 +162,9 @@ json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, 
     view_add(o, "amount", json_integer(t->amount.n));
     view_add(o, "name", view_text(t->cipher.n == 0 ? t->name : span_str(MASK)));
     add_optional(v, o, t);
+    if (row->prenote.n > 0) {
+        view_add(o, "after_prenote", view_text(row->prenote));
+    }
     if (row->stream.n > 0) {
         view_add(o, "stream", view_text(row->stream));
     }

@@ -221,7 +221,8 @@ def test_prenotes_retries_and_a_dead_node():
         retry = {"id": "again", "routing_number": A, "retries": debit["id"]}
         check("would pay twice" in c.submit([retry])[0]["reason"], "a debit that did not come back is not tried again")
         d.put(returned(sent.data, [(0, "R03", "", None), (1, "C01", "4410024", None), (2, "R01", "", None)]))
-        c.accept([retry])
+        for outcome in ("accepted", "folded"):
+            same(c.ask("transfers", "retry", A, debit["id"], "again")["results"][0]["outcome"], outcome, "by its verb")
         check("no return of its retry" in c.submit([dict(retry, id="once more")])[0]["reason"], "while the first retry stands")
         live = transfer(A, account=shut["account"])
         refused = c.submit([live, transfer(A, account=changed["account"], after_prenote=changed["id"])])
@@ -240,6 +241,41 @@ def test_prenotes_retries_and_a_dead_node():
         c.nodes[0].wait_end()
         check(all(online), "there is something of each")
         same([c.ask(verb, "list", A, "--data-dir", c.nodes[0].name)[verb] for verb in verbs], online, "from its files")
+
+
+def test_what_is_in_doubt_and_what_is_not_ours():
+    with Cluster() as c:
+        d = Desk(c, prenote_wait="3")
+        prenote, debit, credit = transfer(A, prenote=True, amount=0), transfer(A, side="debit"), transfer(A)
+        live = transfer(A, account=prenote["account"])
+        results = c.submit([prenote, live])
+        check("waits for the days of prenote" in results[1]["reason"], f"by the setting: {results}")
+        sent = d.send([debit, credit])
+        ids = [e.id for e in sent.entries]
+        same(sorted(ids), sorted(t["id"] for t in (prenote, debit, credit)), "the prenote goes, and its payment waits")
+        same(c.submit([live])[0]["outcome"], "folded", "it is still what was submitted")
+
+        late = datetime.date.today() + datetime.timedelta(20)
+        d.put(returned(sent.data, [(ids.index(debit["id"]), "R09", "", None)], late))
+        reversal = {"id": "back", "routing_number": A, "reverses": debit["id"]}
+        check("resolve exception 1 first" in c.submit([reversal])[0]["reason"], "its money may be back already")
+        same(c.ask("transfers", "show", debit["id"], "--shard", A)["exception"], 1, "the payment says so")
+
+        foreign = returned(sent.data, [(ids.index(credit["id"]), "R03", "", None)]).replace(f"799R03{A[:8]}".encode(), b"799R0399999999")
+        d.put(foreign)
+        same([c.ask("returns", "show", A, 2)[key] for key in ("fault", "transfer")], ["unknown_trace", None], "another bank's number")
+        check("no payment here" in c.run("returns", "dishonor", A, 2, "--as", "R61", status=1).stderr, "it is not ours to send back")
+
+        d.put(returned(sent.data, [(ids.index(credit["id"]), "C01", "4410024", None)]))
+        c.run("transfers", "correct", A, credit["id"], "next", "--amount", "12.50")
+        shown = c.ask("transfers", "show", "next", "--shard", A, "--reveal")
+        same([shown["account"], shown["amount"]], ["4410024", 1250], "as the bank wants it")
+
+        d.put(sent.data.replace(f"0{A[:8]}000".encode(), b"012104288000"))
+        sums = {"entries": 3, "debit_cents": debit["amount"], "credit_cents": credit["amount"]}
+        same(c.ask("inbound", "list", A)["inbound"][0]["incoming"], sums, "entries of other banks")
+        fields = {e["kind"]: e["fields"] for e in c.ask("events", A)["events"]}
+        same([fields["inbound.incoming"]["credit"], fields["transfer.changed"]["code"]], [credit["amount"], "C01"], "for programs")
 
 
 if __name__ == "__main__":

@@ -99,6 +99,8 @@ def test_each_payment_has_its_outcome():
         named = CONFIG + streams.replace("{match", '{file_name: "{originator}-{date}-{modifier}.ach", match')
         told = json.loads(build(c, [transfer(A), transfer(A, originator="zeta")], more=("-o", "json"), config=named).stdout)
         same([f["name"] for f in told["files"]], ["acme-20261130-A.ach", "zeta-20261130-B.ach"], "names by originator")
+        named = CONFIG + '    file_name: "{shard_name:lower}-{sequence}.ach"\n'
+        same(json.loads(build(c, payments[:1], more=("-o", "json"), config=named).stdout)["files"][0]["name"], "fable-bank-1.ach", "by bank")
 
 
 def test_a_stream_has_directories_of_its_own():
@@ -122,6 +124,7 @@ def test_check_and_diff():
         same(rules(made.replace("SALARY    ", "ACCTVERIFY")), ["amount"], "a micro-entry of a dollar")
         back = returned(made.encode(), [(0, "C01", "4410024", None)], MONDAY.date()).decode()
         same([rules(back), rules(back.replace("798C01", "798X01"))], [[], ["addenda"]], "a code that is none")
+        same(rules(back.replace("7700001\n8", "7700002\n8")), ["trace-number"], "an addenda of another entry")
         same(c.ask("ach", "show", "-", "--reveal", given=back)["entries"][0]["corrected"], {"account": "4410024"}, "the change")
         check("4410024" not in c.run("ach", "show", "-", given=back).stdout, "its account is masked")
         with open(os.path.join(c.dir, "a.ach"), "w", encoding="ascii") as f:
@@ -129,7 +132,8 @@ def test_check_and_diff():
         c.run("ach", "diff", "a.ach", "-", given=made.replace(f"{A[:8]}0000001\n705", f"{A[:8]}0000009\n705"))
         for old, new in (("INVOICE 7", "INVOICE 8"), ("5220ACME", "5220ACNE"), ("LOCKS            1", "LOCKS          XY1")):
             check(old in made, old)
-            c.run("ach", "diff", "a.ach", "-", given=made.replace(old, new), status=1)
+            rows = c.ask("ach", "diff", "a.ach", "-", given=made.replace(old, new), status=1)["entries"]
+            check(rows[0]["rest"] != rows[1]["rest"], f"people see what differs: {rows}")
 
 
 def test_diff_sees_each_field_of_a_batch_header():

@@ -112,6 +112,7 @@ def contested(c, bank):
     third = bank.files()[2].data
     check(b"\n799R73121042880000007" in third, "the bank has the contest")
     c.run("ach", "check", "-", given=third.decode())
+    same(sum(r["debits"] for r in c.ask("returns", "rates", A)["rates"]), 0, "a contest is no debit of an originator")
     put(outbox, "SENT.ach", third)
     until("reconciled", lambda: c.ask("transfers", "show", paid[0]["id"], "--shard", A)["state"] == "reconciled")
     place = [e.id for e in bank.files()[2].entries].index(paid[0]["id"])

@@ -276,6 +276,8 @@ static void fill_returns(struct command *c)
     c->returns.items = items;
     c->returns.items_count = 2;
     c->returns.incoming_count = 5;
+    c->returns.incoming_debit.n = 6;
+    c->returns.incoming_credit.n = 7;
     c->returns.is_last = true;
     c->returns.failed = span_str("its bytes are gone");
     static struct command_answer answer = {.line = 4, .file = 12, .answer = FILE_ANSWER_REJECTED};

@@ -76,6 +76,7 @@ static void do_settings(struct script *s)
     settings->shard.hold_when = &rule;
     settings->shard.hold_when_count = holds ? 1 : 0;
     take_returns(s, &settings->shard);
+    settings->shard.prenote_wait_days = (uint32_t)script_number(s, "prenote_wait", 0);
     s->has_rules = shard_knows_receivers(&settings->shard);
     settings->shard.routing_number.n = (uint32_t)script_number(s, "aba", STATE_RIG_GROUP);
     if (script_arg(s, "confirm_within") != NULL || script_arg(s, "confirm_by") != NULL) {

@@ -1,4 +1,6 @@
 /* What came back from the bank: first what a person must decide about, with what to do. */
+#include <string.h>
+
 #include "supervisor/daemon/http/ui/views.h"
 
 static void show_item(struct ui_table *t, const char *aba, const json_t *item, const char *last)
@@ -17,6 +19,8 @@ static void show_item(struct ui_table *t, const char *aba, const json_t *item, c
         html_put(t->out, "%s; ", ui_text(item, "why"));
         ui_sentence(t->out, ui_text(item, last));
         html_put(t->out, " ");
+    } else if (strcmp(ui_text(item, "state"), "matched") != 0) {
+        html_put(t->out, "An exception (%s): %s ", ui_text(item, "state"), ui_text(item, "why"));
     }
     ui_command(t->out, "shardgate returns show %s %lld", aba, ui_number(item, "item"));
 }
