@@ -401,10 +401,10 @@ enum sg_err inbound_done(struct apply *a, struct inbound_row *f, enum inbound_ki
     f->found = found;
     enum sg_err err = end(a, f, INBOUND_DONE);
     if (err == SG_OK && f->incoming.count > 0) {
-        err = apply_event(
-            a, "inbound.incoming", f->name,
-            EVENT_FIELDS(event_number("number", f->number), event_number("entries", f->incoming.count),
-                         event_cents("debit", f->incoming.debit), event_cents("credit", f->incoming.credit)));
+        const struct event_field fields[] = {
+            event_number("number", f->number), event_number("entries", f->incoming.count),
+            event_cents("debit", f->incoming.debit), event_cents("credit", f->incoming.credit)};
+        err = apply_event(a, "inbound.incoming", f->name, fields, sizeof fields / sizeof fields[0]);
     }
     return err == SG_OK ? apply_event(a, "inbound.done", f->name,
                                       EVENT_FIELDS(event_number("number", f->number),

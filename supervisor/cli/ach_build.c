@@ -20,7 +20,6 @@
 #include "supervisor/cli/verbs.h"
 #include "supervisor/input/json_split.h"
 #include "supervisor/input/transfer_json.h"
-#include "supervisor/verbs/json.h"
 #include "supervisor/verbs/view.h"
 
 #define WHY_SIZE 640

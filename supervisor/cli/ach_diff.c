@@ -11,7 +11,6 @@
 #include "supervisor/cli/interrupt.h"
 #include "supervisor/cli/progress.h"
 #include "supervisor/cli/verbs.h"
-#include "supervisor/verbs/json.h"
 #include "supervisor/verbs/view.h"
 
 #define SLOTS_FIRST 1024u

@@ -122,6 +122,12 @@ static json_t *expire_summary(const struct command *c)
                : json_sprintf("up to %u rows", c->expire.count);
 }
 
+static json_t *hold_summary(bool is_shard, uint64_t file, const char *window)
+{
+    return file != 0 ? json_sprintf("file %llu", (unsigned long long)file)
+                     : view_text(span_str(is_shard ? "shard" : window));
+}
+
 static json_t *command_summary(const struct command *c)
 {
     switch (c->kind) {
@@ -155,14 +161,10 @@ static json_t *command_summary(const struct command *c)
         return json_sprintf("file %llu attempt %llu", (unsigned long long)c->file.file,
                             (unsigned long long)c->file.attempt);
     case COMMAND_RELEASE:
-        return view_text(span_str(c->release.payments    ? "payments"
-                                  : c->release.file != 0 ? "a file"
-                                  : c->release.shard     ? "shard"
-                                                         : c->release.window));
+        return hold_summary(c->release.shard, c->release.file,
+                            c->release.payments ? "payments" : c->release.window);
     case COMMAND_SUSPEND:
-        return view_text(span_str(c->suspend.file != 0 ? "a file"
-                                  : c->suspend.shard   ? "shard"
-                                                       : c->suspend.window));
+        return hold_summary(c->suspend.shard, c->suspend.file, c->suspend.window);
     case COMMAND_HOOK:
         return json_sprintf("%.*s to event %llu", (int)c->hook.name.n, (const char *)c->hook.name.p,
                             (unsigned long long)c->hook.to);

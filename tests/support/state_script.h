@@ -49,6 +49,8 @@ struct window_id script_window(const struct script *s);
 void script_print_result(struct script *s, const struct command_result *r);
 /* Fills in the shard's streams, as streams= of the line has them. */
 void script_streams(struct script *s, struct settings *settings);
+/* The command "settings". */
+void script_settings(struct script *s);
 /* And its inbound directory, of the kind that inbound= of the line names. */
 void script_inbound_dir(struct script *s, struct shard_settings *out);
 /* The verbs inbound and inbounds. */

@@ -294,7 +294,7 @@ static enum sg_err contest(struct world *w, uint64_t item, const char *code, int
     return err;
 }
 
-/* Each field of the addenda by nacha.md, written here by hand. */
+/* Each field of the addenda, written here by hand. */
 static void a_contest_names_entry_return_and_dishonor(void **state)
 {
     (void)state;
