@@ -43,7 +43,7 @@ static const struct wire_field transfer_fields[] = {
     {61, WIRE_I64, TRANSFER_AT(held_until_ms), 0, INT64_MAX},
     {62, WIRE_U64, TRANSFER_AT(held_again_index), 0, UINT64_MAX},
     {63, WIRE_SPAN, TRANSFER_AT(prenote), 0, TRANSFER_ID_SIZE_MAX},
-    {64, WIRE_U64, TRANSFER_AT(doubted), 0, UINT64_MAX},
+    {64, WIRE_U64, TRANSFER_AT(doubts_count), 0, UINT64_MAX},
 };
 
 #define FORMER_AT(member) offsetof(struct former_row, member)

@@ -65,7 +65,7 @@ struct transfer_row {
         held_again_index; /* Where a person made a hold longer, or took it over from the screening; 0: never. */
     struct span
         prenote; /* Id of the prenote that it waits for by the setting, as if it had after_prenote; or empty. */
-    uint64_t doubted; /* The newest exception that says that it came back; 0: none does. */
+    uint64_t doubts_count; /* Open exceptions that say that it came back. */
 };
 /* A payment in a file that the bank has rejected, as it was there. */
 struct former_row {
@@ -364,6 +364,7 @@ struct item_row {
     struct span decided_by, decided_why;
     bool is_accepted;       /* It has changed the payment after all. */
     uint64_t dishonored_by; /* seq of the newest transfer that sends it back; 0: none does. */
+    bool is_doubt;          /* It counts in doubts_count of its payment while it is open. */
 };
 
 struct counters_row {

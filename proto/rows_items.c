@@ -71,10 +71,11 @@ static const struct wire_field item_fields[] = {
     {10, WIRE_SPAN, ITEM_AT(decided_why), 0, REASON_SIZE_MAX},
     {11, WIRE_BOOL, ITEM_AT(is_accepted), 0, 1},
     {20, WIRE_U64, ITEM_AT(dishonored_by), 0, UINT64_MAX},
+    {21, WIRE_BOOL, ITEM_AT(is_doubt), 0, 1},
 };
 
 /* The highest field that each level has. */
-static const uint8_t item_last[] = {0, 1, 20};
+static const uint8_t item_last[] = {0, 1, 21};
 
 static const struct wire_message row_message = {
     .schema = &shardgate__v1__item_row__descriptor,

@@ -318,6 +318,7 @@ static enum sg_err seal_all(struct trial *t, struct last_file *last, char *why, 
 {
     struct sealing_job job = {.walk = {.after = 0}};
     enum sg_err err = SG_OK;
+    bool has_sealed = false; /* Since the walk began. */
     for (bool is_done = false; err == SG_OK && !is_done;) {
         job = (struct sealing_job){.group = t->group,
                                    .kv = t->kv,
@@ -332,8 +333,17 @@ static enum sg_err seal_all(struct trial *t, struct last_file *last, char *why, 
         switch (job.outcome) {
         case SEALING_FILE:
         case SEALING_STEP:
+            err = apply_job(t, &job, why, why_size);
+            has_sealed = true;
+            break;
         case SEALING_WINDOW_DONE:
             err = apply_job(t, &job, why, why_size);
+            if (err == SG_CONFLICT &&
+                has_sealed) { /* A prenote in a file has made a payment due that the walk had passed. */
+                job.walk = (struct member_walk){.after = 0};
+                has_sealed = false;
+                err = commit(t);
+            }
             break;
         case SEALING_MORE:
             break;

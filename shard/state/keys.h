@@ -31,7 +31,7 @@
  *   0x19   size(1) originator day(4)  debit(8) credit(8): cents accepted of it up to the end of that day; or, of one
  *          stream alone, under "originator/stream"
  *   0x1a   receiver's print, 17 bytes of an account: known(1) day(4) payments of that day(4); of a person: his
- *          account's print (proto/receiver.h). With a zero behind the print of an account: id of its newest prenote
+ *          account's print (proto/receiver.h). With an originator behind the print of an account: id of its newest prenote
  *   0x1b   file(8)                    index(8) of the entry that abandoned it: its members are cancelled, though
  *                                     their rows say that they are in it
  *   0x1c   name                       hook_row: how far a receiver of events is

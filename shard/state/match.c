@@ -289,12 +289,5 @@ enum sg_err match_item(struct matching *m, const struct command_item *i, uint64_
         err = is_reversed(m, &row, &is_back);
         *fault = is_back ? ITEM_FAULT_REVERSED : ITEM_FAULT_NONE;
     }
-    bool is_doubted = i->kind == ITEM_RETURN && forgiven == MATCH_STRICT && !is_former && row.returned == 0 &&
-                      *fault != ITEM_FAULT_NONE && *fault != ITEM_FAULT_UNKNOWN;
-    if (err == SG_OK &&
-        is_doubted) { /* Its money may be back: nobody reverses it before a person has decided. */
-        row.doubted = number;
-        return store_put_transfer(m->a->rows, &row, &m->a->scratch);
-    }
     return err == SG_OK && *fault == ITEM_FAULT_NONE ? act(m, i, number, &row, &t, fault) : err;
 }

@@ -57,19 +57,22 @@ static bool is_for_file(const struct settings *s, const struct member *m)
 }
 
 /* Has what it is about changed since it was accepted, so that it must not go any more? closes: the day of its window. */
-static enum sg_err is_in_vain(struct rows *r, const struct settings *s, const struct transfer *t,
-                              const struct transfer_row *original, struct day closes, struct arena *a,
-                              char why[WHY_SIZE], bool *in_vain)
+static enum sg_err is_in_vain(struct rows *r, const struct settings *s, const struct transfer_row *row,
+                              const struct transfer *t, const struct transfer_row *original,
+                              struct day closes, struct arena *a, char why[WHY_SIZE], bool *in_vain)
 {
     bool is_late = false;
     enum sg_err err = t->dishonors != 0 ? dishonor_is_late(r, s, t->dishonors, closes, a, &is_late) : SG_OK;
     *in_vain = true;
-    if (original->state == TRANSFER_CANCELLED) {
+    /* A payment that has not named its prenote does not need it: without one it would have gone at once. */
+    if (original->state == TRANSFER_CANCELLED && row->prenote.n == 0) {
         (void)snprintf(why, WHY_SIZE, "%s: this never went after all: cancel what is about it",
                        transfer_original_key(t));
     } else if (original->returned != 0 && t->retries.n + t->corrects.n == 0) {
         (void)snprintf(why, WHY_SIZE, "%s: this came back from its bank meanwhile: cancel what is about it",
                        transfer_original_key(t));
+    } else if (original->doubts_count > 0 && t->reverses.n > 0) {
+        (void)snprintf(why, WHY_SIZE, "reverses: %s", REVERSAL_DOUBTED);
     } else if (original->changed != 0 && t->after_prenote.n > 0) {
         (void)snprintf(why, WHY_SIZE, "after_prenote: cancel this; %s", REVERSAL_PRENOTE_CHANGED);
     } else if (is_late) {
@@ -125,7 +128,7 @@ static enum sg_err judge(struct rows *r, const struct window_row *w, const struc
         return SG_OK;
     }
     bool in_vain = false;
-    err = is_in_vain(r, settings, &t, &original, at_close.day, a, why, &in_vain);
+    err = is_in_vain(r, settings, row, &t, &original, at_close.day, a, why, &in_vain);
     if (err != SG_OK || in_vain) {
         return err;
     }

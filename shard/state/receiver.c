@@ -173,11 +173,14 @@ enum sg_err receivers_count(struct apply *a, const struct receivers *r, bool is_
 
 /* --- Prenotes --------------------------------------------------------------------------------- */
 
-static struct state_key key_prenote(struct span print)
+/* A prenote announces the payments of its own originator. */
+static struct state_key key_prenote(struct span print, struct span originator)
 {
-    uint8_t part[RECEIVER_PART_SIZE + 1] = {0};
+    uint8_t part[RECEIVER_PART_SIZE + NAME_SIZE_MAX];
+    CHECK(originator.n > 0 && originator.n <= NAME_SIZE_MAX);
     memcpy(part, account_of(print).p, RECEIVER_PART_SIZE);
-    return key_receiver(print.p[0], span_of(part, sizeof part));
+    memcpy(part + RECEIVER_PART_SIZE, originator.p, originator.n);
+    return key_receiver(print.p[0], span_of(part, RECEIVER_PART_SIZE + originator.n));
 }
 
 enum sg_err receivers_prenote(struct apply *a, const struct receivers *r, const struct transfer *t,
@@ -187,9 +190,10 @@ enum sg_err receivers_prenote(struct apply *a, const struct receivers *r, const 
     if (r->print.n == 0 || r->shard->prenote_wait_days == 0 || transfer_original(t).n > 0) {
         return SG_OK;
     }
-    struct state_key key = key_prenote(r->print);
-    if (t->prenote) {
-        return rows_put(a->rows, key_span(&key), t->id);
+    struct state_key key = key_prenote(r->print, t->originator);
+    if (t->prenote) { /* One that is dated far ahead would stop the account until then. */
+        bool is_near = t->effective_date.n <= r->day.n + PRENOTE_AHEAD_DAYS;
+        return is_near ? rows_put(a->rows, key_span(&key), t->id) : SG_OK;
     }
     enum sg_err err = rows_get(a->rows, key_span(&key), id);
     if (err == SG_OK && (id->n == 0 || id->n > TRANSFER_ID_SIZE_MAX)) {

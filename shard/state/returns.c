@@ -97,6 +97,21 @@ static enum sg_err except(struct matching *m, const struct item_row *row)
                                     event_span("reason", why)));
 }
 
+/* An exception says that this payment came back: its money may be back, and nobody reverses it before a person has decided.
+ * change: 1 as the exception opens, -1 as it ends. */
+static enum sg_err count_doubt(struct apply *a, const struct item_row *item, int change,
+                               struct arena *scratch)
+{
+    struct transfer_row row;
+    enum sg_err err =
+        item->is_doubt ? store_get_transfer(a->rows, item->item.seq, scratch, &row) : SG_NOTFOUND;
+    if (err != SG_OK) {
+        return err == SG_NOTFOUND ? SG_OK : err; /* It has stood for its retention. */
+    }
+    row.doubts_count = change > 0 ? row.doubts_count + 1 : row.doubts_count - (row.doubts_count > 0 ? 1 : 0);
+    return store_put_transfer(a->rows, &row, &a->scratch);
+}
+
 /* An entry that is told once more leaves a row only where it is not as it was sent. */
 static enum sg_err apply_item(struct matching *m, const struct command_item *i, uint64_t *odd)
 {
@@ -112,7 +127,10 @@ static enum sg_err apply_item(struct matching *m, const struct command_item *i, 
     }
     a->counters.items_count++;
     *odd += row.fault != ITEM_FAULT_NONE;
+    row.is_doubt = i->kind == ITEM_RETURN && row.fault != ITEM_FAULT_NONE &&
+                   row.fault != ITEM_FAULT_UNKNOWN && row.fault != ITEM_FAULT_AGAIN;
     err = items_put(a, &row);
+    err = err == SG_OK ? count_doubt(a, &row, 1, &m->scratch) : err;
     return err == SG_OK && row.fault != ITEM_FAULT_NONE ? except(m, &row) : err;
 }
 
@@ -209,6 +227,7 @@ static enum sg_err decide(struct apply *a, struct item_row *row)
     CHECK(a->counters.exceptions_count > 0);
     a->counters.exceptions_count--;
     enum sg_err err = items_put(a, row);
+    err = err == SG_OK ? count_doubt(a, row, -1, a->arena) : err;
     err = err == SG_OK ? store_unmark(a->rows, key_number(TABLE_EXCEPTIONS, row->number)) : err;
     return err == SG_OK ? apply_event(a, "exception.resolved", SPAN_NONE,
                                       EVENT_FIELDS(event_number("item", row->number),

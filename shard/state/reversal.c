@@ -444,17 +444,6 @@ static enum sg_err retry_fault(struct apply *a, const struct settings *s, const 
     return err;
 }
 
-static enum sg_err doubted_fault(struct apply *a, const struct transfer_row *row, const char **why)
-{
-    struct item_row item;
-    enum sg_err err = state_item(a->rows, row->doubted, a->arena, &item);
-    if (err == SG_OK && item.decided_ms == 0) {
-        *why = arena_printf(a->arena, "the bank says that this came back: resolve exception %llu first",
-                            (unsigned long long)row->doubted);
-    }
-    return err == SG_NOTFOUND ? SG_OK : err;
-}
-
 /* What came back has moved no money, and says whether the rules allow to try it again. */
 static enum sg_err returned_fault(struct apply *a, const struct settings *s, const struct transfer *t,
                                   const struct transfer_row *row, const char **why)
@@ -462,8 +451,9 @@ static enum sg_err returned_fault(struct apply *a, const struct settings *s, con
     if (is_retry(t)) {
         return retry_fault(a, s, row, why);
     }
-    if (row->returned == 0 && row->doubted != 0 && t->reverses.n > 0) {
-        return doubted_fault(a, row, why);
+    if (row->returned == 0 && row->doubts_count > 0 && t->reverses.n > 0) {
+        *why = REVERSAL_DOUBTED;
+        return SG_OK;
     }
     if (row->returned == 0 || t->after_prenote.n > 0) {
         return SG_OK;

@@ -14,6 +14,7 @@
 #include "shard/state/effect.h"
 
 /* Nacha Operating Rules, 2.6.2: no entry follows a prenote before the change that its receiving bank asked for is made. */
+#define REVERSAL_DOUBTED "the bank says that this came back: resolve that first ('shardgate exceptions list')"
 #define REVERSAL_PRENOTE_CHANGED                                                                       \
     "the receiver's bank wants this prenote changed ('shardgate changes list'): pay with the changed " \
     "fields, and without after_prenote"

@@ -283,8 +283,8 @@ void view_came_back(const struct view *v, json_t *o, const struct transfer_row *
     if (row->returned != 0) {
         view_add(o, "returned", item_summary(v, row->returned));
     }
-    if (row->doubted != 0 && row->returned == 0) {
-        view_add(o, "exception", view_number(row->doubted));
+    if (row->doubts_count > 0) {
+        view_add(o, "open_exceptions", view_number(row->doubts_count));
     }
     if (row->changed != 0) {
         view_add(o, "changed", item_summary(v, row->changed));

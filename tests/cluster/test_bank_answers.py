@@ -258,8 +258,8 @@ def test_what_is_in_doubt_and_what_is_not_ours():
         late = datetime.date.today() + datetime.timedelta(20)
         d.put(returned(sent.data, [(ids.index(debit["id"]), "R09", "", None)], late))
         reversal = {"id": "back", "routing_number": A, "reverses": debit["id"]}
-        check("resolve exception 1 first" in c.submit([reversal])[0]["reason"], "its money may be back already")
-        same(c.ask("transfers", "show", debit["id"], "--shard", A)["exception"], 1, "the payment says so")
+        check("resolve that first" in c.submit([reversal])[0]["reason"], "its money may be back already")
+        same(c.ask("transfers", "show", debit["id"], "--shard", A)["open_exceptions"], 1, "the payment says so")
 
         foreign = returned(sent.data, [(ids.index(credit["id"]), "R03", "", None)]).replace(f"799R03{A[:8]}".encode(), b"799R0399999999")
         d.put(foreign)

@@ -103,6 +103,15 @@ def test_each_payment_has_its_outcome():
         same(json.loads(build(c, payments[:1], more=("-o", "json"), config=named).stdout)["files"][0]["name"], "fable-bank-1.ach", "by bank")
 
 
+def test_a_payment_behind_its_prenote():
+    prenote = transfer(A, prenote=True, amount=0)
+    with Cluster() as c:
+        for days, outcome in ((1, "in_file"), (3, "later")):
+            told = build(c, [transfer(A), prenote, transfer(A, account=prenote["account"]), transfer(A)], more=("-o", "json"),
+                         config=CONFIG + f"    prenote_wait: {days}\n").stdout
+            same(json.loads(told)["transfers"][2]["outcome"], outcome, f"after {days} days")
+
+
 def test_a_stream_has_directories_of_its_own():
     """Its drop_dir is called as the shard's inbound directory is, at another endpoint."""
     config = (CONFIG.replace("originators:\n", f"  other: {SERVER}\noriginators:\n", 1) +
