@@ -315,7 +315,7 @@ GIVEN = {"/v1/windows/{aba}/close": {}, "/v1/windows/{aba}/release": {"reason": 
          "/v1/files/{aba}/{file}/reverse": {}, "/v1/webhooks/{aba}/{webhook}/reset": {},
          "/v1/inbound/{aba}/{file}/retry": {}, "/v1/inbound/{aba}/look": {},
          "/v1/exceptions/{aba}/{id}/resolve": {"reason": "test"}, "/v1/returns/{aba}/{id}/allow": {"reason": "test"},
-         "/v1/returns/{aba}/{id}/dishonor": {"as": "R68"},
+         "/v1/returns/{aba}/{id}/dishonor": {"as": "R68"}, "/v1/files/{aba}/{file}/hold": {"reason": "a test"},
          "/v1/proposals/{id}/approve": {}, "/v1/proposals/{id}/reject": {"reason": "test"},
          "/v1/leaders/{aba}": {"force": True}, "/v1/nodes/{node}/drain": {"reason": "test"}}
 REFUSED = {("POST", "/v1/inbound/{aba}/{file}/retry"), ("POST", "/v1/windows/{aba}/release"), ("POST", "/v1/files/{aba}/{file}/resolve"),
@@ -324,7 +324,8 @@ REFUSED = {("POST", "/v1/inbound/{aba}/{file}/retry"), ("POST", "/v1/windows/{ab
            ("DELETE", "/v1/files/{aba}/{file}"), ("DELETE", "/v1/transfers/{aba}/{id}"), ("POST", "/v1/transfers/{aba}/{id}/hold"),
            ("POST", "/v1/transfers/{aba}/{id}/release"), ("POST", "/v1/transfers/{aba}/{id}/refuse"),
            ("GET", "/v1/returns/{aba}/{id}"), ("POST", "/v1/exceptions/{aba}/{id}/resolve"),
-           ("POST", "/v1/returns/{aba}/{id}/allow"), ("POST", "/v1/returns/{aba}/{id}/dishonor"),
+           ("POST", "/v1/returns/{aba}/{id}/allow"), ("POST", "/v1/returns/{aba}/{id}/dishonor"), ("POST", "/v1/returns/{aba}/{id}/contest"),
+           ("POST", "/v1/files/{aba}/{file}/hold"), ("POST", "/v1/files/{aba}/{file}/release"),
            ("GET", "/v1/proposals/{id}"), ("POST", "/v1/proposals/{id}/approve"), ("POST", "/v1/proposals/{id}/reject")}
 ENDLESS = "/v1/events"  # test_webhooks.py reads it.
 
