@@ -224,7 +224,7 @@ static enum sg_err find_prenote(struct apply *a, struct state_submission *s, con
                                 struct span *id)
 {
     struct transfer_row row;
-    struct transfer dated = {.after_prenote = SPAN_NONE, .effective_date = DAY_NONE};
+    struct transfer dated = {.effective_date = DAY_NONE};
     enum sg_err err = receivers_prenote(a, &s->receivers, t, id);
     if (err != SG_OK || id->n == 0) {
         return err;

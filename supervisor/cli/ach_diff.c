@@ -235,6 +235,9 @@ static enum cli_exit show(struct diff *d)
 enum cli_exit run_ach_diff(struct cli *c)
 {
     struct diff d = {.cli = c};
+    if (strcmp(c->args.words[0], "-") == 0 && strcmp(c->args.words[1], "-") == 0) {
+        return cli_fail(c, CLI_USAGE, "standard input can be only one of the two files");
+    }
     interrupt_begin(c);
     enum cli_exit status = ach_input_open(c, c->args.words[0], &d.files[0]);
     status = status == CLI_DONE ? ach_input_open(c, c->args.words[1], &d.files[1]) : status;

@@ -28,7 +28,7 @@ struct input {
 enum cli_exit input_open(const struct cli *c, const char *path, struct input *out);
 /* Its content is that of this scratch file from now on. */
 enum cli_exit input_replace(const struct cli *c, struct input *in, FILE *scratch);
-/* What lies before this place is not needed for now, and leaves memory. A smaller place than before begins anew. */
+/* What lies before this place leaves memory, and is read again when it is needed. A smaller place than before begins anew. */
 void input_passed(struct input *in, size_t offset_bytes);
 void input_close(struct input *in);
 

@@ -88,32 +88,6 @@ static void show_lines(const struct layout *l, const json_t *document)
     }
 }
 
-static void show_text(const struct layout *l, const json_t *document, bool heads, size_t width)
-{
-    struct bytes out = BYTES_NONE;
-
-    if (l->is_record) {
-        table_record(document, &out);
-    }
-    for (size_t i = 0; i < l->lists_count; i++) {
-        const struct layout_list *list = &l->lists[i];
-        const json_t *rows = json_object_get(document, list->key);
-        /* What comes second is left out when there is nothing to say. */
-        if (!json_is_array(rows) || (out.n > 0 && json_array_size(rows) == 0)) {
-            continue;
-        }
-        if (out.n > 0) {
-            bytes_printf(&out, "\n");
-        }
-        if (list->title != NULL) {
-            bytes_printf(&out, "%s\n", list->title);
-        }
-        table_render(list->columns, list->columns_count, rows, heads, width, &out);
-    }
-    cli_write(span_bytes(&out));
-    bytes_release(&out);
-}
-
 static bool show_sentence(const struct cli *c, const json_t *document)
 {
     struct bytes out = BYTES_NONE;
@@ -124,26 +98,7 @@ static bool show_sentence(const struct cli *c, const json_t *document)
     return is_change;
 }
 
-void cli_show(const struct cli *c, const json_t *document)
-{
-    const struct layout *l = c->verb->layout == NULL ? &layout_record : c->verb->layout;
-
-    switch (c->args.output) {
-    case OUTPUT_JSON:
-        dump(document, JSON_INDENT(2));
-        break;
-    case OUTPUT_JSONL:
-        show_lines(l, document);
-        break;
-    case OUTPUT_TEXT:
-        if (!show_sentence(c, document)) {
-            show_text(l, document, !c->is_continued, c->args.is_wide ? 0 : TABLE_WIDTH);
-        }
-        break;
-    }
-}
-
-/* --- Long lists -------------------------------------------------------------------------------- */
+/* --- Lists of any length --------------------------------------------------------------------------- */
 
 /* Each further line begins with indent. stays_open: an object without its closing brace, as more keys follow. */
 static void dump_part(const json_t *value, size_t flags, const char *indent, bool stays_open)
@@ -209,10 +164,9 @@ static json_t *some_rows(const struct long_list *list, enum cli_exit *status)
     return rows;
 }
 
-static enum cli_exit show_text_long(const struct cli *c, const json_t *document,
-                                    const struct long_list *lists, size_t count)
+static enum cli_exit show_text(const struct cli *c, const struct layout *l, const json_t *document,
+                               const struct long_list *lists, size_t count)
 {
-    const struct layout *l = c->verb->layout;
     struct bytes out = BYTES_NONE;
     enum cli_exit status = CLI_DONE;
     if (l->is_record) {
@@ -222,6 +176,9 @@ static enum cli_exit show_text_long(const struct cli *c, const json_t *document,
     for (size_t i = 0; i < l->lists_count && status == CLI_DONE; i++) {
         const struct layout_list *list = &l->lists[i];
         const struct long_list *from = long_list_of(lists, count, list->key);
+        if (from == NULL && !json_is_array(json_object_get(document, list->key))) {
+            continue;
+        }
         for (bool is_first = true, has_more = true; has_more; is_first = false) {
             json_t *rows =
                 from != NULL ? some_rows(from, &status) : json_incref(json_object_get(document, list->key));
@@ -231,17 +188,37 @@ static enum cli_exit show_text_long(const struct cli *c, const json_t *document,
                 if (is_first && list->title != NULL) {
                     bytes_printf(&out, "%s\n", list->title);
                 }
-                table_render(list->columns, list->columns_count, rows, is_first,
+                table_render(list->columns, list->columns_count, rows, is_first && !c->is_continued,
                              c->args.is_wide ? 0 : TABLE_WIDTH, &out);
-                has_begun = true;
+                has_begun = has_begun || out.n > 0;
             }
             json_decref(rows);
             cli_write(span_bytes(&out));
             bytes_clear(&out);
         }
     }
+    cli_write(span_bytes(&out)); /* A record without lists. */
     bytes_release(&out);
     return status;
+}
+
+void cli_show(const struct cli *c, const json_t *document)
+{
+    const struct layout *l = c->verb->layout == NULL ? &layout_record : c->verb->layout;
+
+    switch (c->args.output) {
+    case OUTPUT_JSON:
+        dump(document, JSON_INDENT(2));
+        break;
+    case OUTPUT_JSONL:
+        show_lines(l, document);
+        break;
+    case OUTPUT_TEXT:
+        if (!show_sentence(c, document)) {
+            (void)show_text(c, l, document, NULL, 0); /* Only a long list can fail. */
+        }
+        break;
+    }
 }
 
 enum cli_exit cli_show_long(const struct cli *c, const json_t *document, const struct long_list *lists,
@@ -251,7 +228,7 @@ enum cli_exit cli_show_long(const struct cli *c, const json_t *document, const s
     const struct long_list *first = long_list_of(lists, count, l->lists[0].key);
     enum cli_exit status = CLI_DONE;
     if (c->args.output == OUTPUT_TEXT) {
-        return show_text_long(c, document, lists, count);
+        return show_text(c, l, document, lists, count);
     }
     if (c->args.output == OUTPUT_JSON || l->is_record) {
         return dump_long(document, lists, count,

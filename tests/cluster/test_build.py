@@ -138,6 +138,7 @@ def test_check_and_diff():
         check("4410024" not in c.run("ach", "show", "-", given=back).stdout, "its account is masked")
         with open(os.path.join(c.dir, "a.ach"), "w", encoding="ascii") as f:
             f.write(made)
+        c.run("ach", "diff", "-", "-", given=made, status=2)
         c.run("ach", "diff", "a.ach", "-", given=made.replace(f"{A[:8]}0000001\n705", f"{A[:8]}0000009\n705"))
         for old, new in (("INVOICE 7", "INVOICE 8"), ("5220ACME", "5220ACNE"), ("LOCKS            1", "LOCKS          XY1")):
             check(old in made, old)
