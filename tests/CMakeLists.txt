@@ -95,6 +95,17 @@ foreach(name verbs documents build inbound inbound_once bank_answers holds keys 
 endforeach()
 set_tests_properties(cluster_kills PROPERTIES TIMEOUT 900 COST 1000)
 
+# The promises to users of earlier releases (compat/README.md). Building the releases takes minutes, so it begins early.
+add_test(NAME compat_releases COMMAND nice -n 10 python3 ${CMAKE_CURRENT_SOURCE_DIR}/compat/releases.py)
+set_tests_properties(compat_releases PROPERTIES LABELS compat TIMEOUT 1200 COST 950 FIXTURES_SETUP releases)
+foreach(name frozen programs rolling)
+    add_test(NAME compat_${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/compat/test_${name}.py)
+    set_tests_properties(compat_${name} PROPERTIES LABELS compat TIMEOUT 600 RESOURCE_LOCK cluster_beside COST 100
+        ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir};SHARDGATE_FIRST_PORT=10000")
+endforeach()
+set_tests_properties(compat_rolling PROPERTIES FIXTURES_REQUIRED releases)
+set_tests_properties(compat_programs PROPERTIES FIXTURES_REQUIRED "releases;release_build")
+
 # ThreadSanitizer, over what uses threads: those unit tests and one cluster. Its
 # programs are built in a tree of their own (preset tsan, target races), and only these.
 set(race_tests test_sup_uv_loop test_sup_bank_agent test_sup_sftp_work test_sup_peers test_sup_pipes test_sup_server test_sup_client
@@ -144,6 +155,6 @@ endforeach()
 foreach(check layers words names sizes syntax unit self format)
     set_tests_properties(check_${check} PROPERTIES LABELS "check;quick")
 endforeach()
-set_tests_properties(check_gcc check_install PROPERTIES RESOURCE_LOCK gcc)
+set_tests_properties(check_gcc PROPERTIES FIXTURES_SETUP release_build COST 940)
 set_tests_properties(check_tidy PROPERTIES COST 900)
-set_tests_properties(check_install PROPERTIES DEPENDS check_gcc)
+set_tests_properties(check_install PROPERTIES FIXTURES_REQUIRED release_build)

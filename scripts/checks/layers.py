@@ -391,7 +391,7 @@ def check_unused(texts):
 def main():
     root = source.root_argument()
     names = [n for n in source.files(root, [".c", ".h"]) if layer_of(n) is not None
-             or n.startswith("tests/") and not n.startswith("tests/install/")]
+             or n.startswith("tests/") and not n.startswith(("tests/install/", "tests/compat/"))]
     known = set(names)
     problems, users, texts, codes = [], {}, {}, {}
     for name in names:

@@ -233,6 +233,8 @@ class Cluster:
         self.founders = list(self.nodes)
         self.settings = dict(settings or {})
         self.watched = []  # Things with a close().
+        self.bin = None  # The directory of the CLI, if it is not the one under test.
+        self.env = {}  # Added to the CLI's environment.
         self.tls = tls
         if tls:
             nodes = ",".join(f"{n.name}=127.0.0.1:{n.peer.rpartition(':')[2]}" for n in self.nodes)
@@ -335,22 +337,22 @@ class Cluster:
 
     def init(self, *args, where="pki"):
         """'shardgate init' on this cluster's certificates."""
-        done = subprocess.run([program("shardgate"), "init", where, *args], cwd=self.dir, capture_output=True,
-                              text=True, timeout=60, check=False)
+        done = subprocess.run([program("shardgate", self.bin), "init", where, *args], cwd=self.dir,
+                              env=dict(os.environ, **self.env), capture_output=True, text=True, timeout=60, check=False)
         check(done.returncode == 0, f"init {args}: {done.stdout}{done.stderr}")
         return done.stdout
 
-    def cli(self, *args, to=None, given=None, limit=60, user="admin"):
+    def cli(self, *args, to=None, given=None, limit=60, user="admin", programs=None):
         """Runs shardgate; returns its CompletedProcess, whatever the status. user: with TLS, whose
-        certificate is shown."""
-        env = dict(os.environ)
+        certificate is shown. programs: the directory of another CLI than this cluster's."""
+        env = dict(os.environ, **self.env)
         if self.tls:
             env["SHARDGATE_CONFIG"] = os.path.join(self.dir, "pki", "users", user, "config.yaml")
             env["SHARDGATE_CLUSTER"] = self.name
         env["SHARDGATE_CONNECT"] = ",".join(n.client for n in (to or self.running() or self.nodes))
         try:
-            return subprocess.run([program("shardgate"), *map(str, args)], cwd=self.dir, env=env, input=given,
-                                  capture_output=True, text=True, timeout=limit, check=False)
+            return subprocess.run([program("shardgate", programs or self.bin), *map(str, args)], cwd=self.dir, env=env,
+                                  input=given, capture_output=True, text=True, timeout=limit, check=False)
         except subprocess.TimeoutExpired:
             raise Failure(f"shardgate {' '.join(map(str, args))} hung for {limit} s") from None
 

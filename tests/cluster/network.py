@@ -11,14 +11,22 @@ CLONE_NEWNET = 0x40000000
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
+def private_network(*addresses):
+    """Move this process and its future children into a new network namespace that has only a loopback interface.
+    The interface gets these addresses in addition to its usual ones."""
+    if _libc.unshare(CLONE_NEWNET) != 0:
+        raise Skip(f"cannot create a network namespace: {os.strerror(ctypes.get_errno())}")
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    for address in addresses:
+        subprocess.run(["ip", "address", "add", address, "dev", "lo", *(["nodad"] if ":" in address else [])], check=True)
+
+
 class Firewall:
     """From now on this process, and whatever it starts, is in that network."""
 
     def __init__(self):
-        if _libc.unshare(CLONE_NEWNET) != 0:
-            raise Skip(f"no network of its own: {os.strerror(ctypes.get_errno())}")
+        private_network()
         check(shutil.which("nft"), "nft is not there: scripts/deps installs nftables")
-        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
         self._nft("add table inet test; add chain inet test input { type filter hook input priority 0; }")
 
     @staticmethod
