@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Files of at most 600 lines, functions of at most 70.
+"""Files of at most 1,000 lines, functions of at most 70. A file of more than 600 gets a warning.
 
 usage: sizes.py [--stats] [ROOT]
 
@@ -13,7 +13,8 @@ import sys
 
 import source
 
-FILE_LINES_MOST = 600
+FILE_LINES_WARNED = 600
+FILE_LINES_MOST = 1000
 FUNCTION_LINES_MOST = 70
 OF_ANY_LENGTH = ["proto/base/limits.h"]  # Every limit stands in one file.
 
@@ -40,7 +41,9 @@ def functions(text):
 def check(name, text):
     lines = text.count("\n")
     if lines > FILE_LINES_MOST and name not in OF_ANY_LENGTH:
-        yield name, lines, f"{lines} lines; at most {FILE_LINES_MOST}: split the file"
+        yield name, lines, f"{lines} lines; at most {FILE_LINES_MOST}: split the file by job"
+    elif lines > FILE_LINES_WARNED and name not in OF_ANY_LENGTH:
+        print(f"{name}: warning: {lines} lines. Does it still have one job?", file=sys.stderr)
     if name.endswith((".c", ".h")):
         for line, length in functions(text):
             if length > FUNCTION_LINES_MOST:

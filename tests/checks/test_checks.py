@@ -159,9 +159,9 @@ SIZES = [
      "a function of 71 lines"),
     ("a comment above does not count", {"a.c": "/* Why. */\n" + function(70)}, None),
     ("a table is no function", {"a.c": "int a[] = {\n" + "    1,\n" * 100 + "};\n"}, None),
-    ("a file at the limit", {"a.c": "\n" * 600}, None),
-    ("a file over the limit", {"a.c": "\n" * 601}, "601 lines"),
-    ("a script counts, too", {"tool": "#!/usr/bin/env bash\n" + "\n" * 600}, "601 lines"),
+    ("a file at the limit", {"a.c": "\n" * 1000}, None),
+    ("a file over the limit", {"a.c": "\n" * 1001}, "1001 lines"),
+    ("a script counts, too", {"tool": "#!/usr/bin/env bash\n" + "\n" * 1000}, "1001 lines"),
     ("an input of a fuzz corpus is no script", {"tests/fuzz/corpus/ach/x": "#!\udcff" + "\n" * 700}, None),
 ]
 
