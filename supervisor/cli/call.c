@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "supervisor/base/shell.h"
 #include "supervisor/cli/interrupt.h"
 #include "supervisor/cli/offline.h"
 #include "supervisor/cli/verbs.h"
@@ -165,9 +166,20 @@ const char *cli_look(const struct cli *c, char out[CLI_LOOK_SIZE])
     }
     int family = strchr(l->show, ' ') != NULL ? 0 : (int)strcspn(verb, " ") + 1;
     bool has_shard = l->has_shard && shard != NULL;
-    (void)snprintf(out, CLI_LOOK_SIZE, "look with 'shardgate %.*s%s%s%.128s%s%.32s'%s", family, verb, l->show,
-                   l->has_word ? " " : "", l->has_word ? word : "", has_shard ? " --shard " : "",
-                   has_shard ? shard : "", l->end);
+    bool is_like_option = l->has_word && word[0] == '-';
+    char subject[SHELL_WORD_SIZE(FILE_NAME_SIZE_MAX)];
+    char aba[SHELL_WORD_SIZE(ABA_TEXT_SIZE)];
+    char option[sizeof aba + 16] = "";
+    if (has_shard) {
+        (void)snprintf(option, sizeof option, " --shard %s", shell_word(shard, aba, sizeof aba));
+    }
+    (void)snprintf(out, CLI_LOOK_SIZE, "look with 'shardgate %.*s%s%s%s%s%s'%s", family, verb, l->show,
+                   is_like_option ? option : "",
+                   is_like_option ? " -- "
+                   : l->has_word  ? " "
+                                  : "",
+                   l->has_word ? shell_word(word, subject, sizeof subject) : "", is_like_option ? "" : option,
+                   l->end);
     return out;
 }
 

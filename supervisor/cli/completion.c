@@ -66,15 +66,23 @@ static void bash_script(struct bytes *out)
             bash_family(i, out);
         }
     }
-    /* Names that are there now are the tool's to say. The line as it was typed: bash cuts words at colons. */
+    /* Names that are there now are the tool's to say. The line as it was typed: bash cuts words at colons.
+     * The names never reach compgen, which would evaluate them, and go onto the command line escaped. */
     bytes_printf(out, "        esac\n    fi\n"
-                      "    if [[ -z $words && $current != -* ]]; then\n"
-                      "        local before=${COMP_LINE:0:COMP_POINT}\n"
-                      "        local -a typed\n"
-                      "        read -r -a typed <<<\"${before%%\"$current\"}\"\n"
-                      "        words=$(shardgate completion names -- \"${typed[@]:1}\" 2>/dev/null)\n"
+                      "    if [[ -n $words ]]; then\n"
+                      "        mapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$current\")\n"
+                      "        return\n"
                       "    fi\n"
-                      "    mapfile -t COMPREPLY < <(compgen -W \"$words\" -- \"$current\")\n}\n"
+                      "    local before=${COMP_LINE:0:COMP_POINT} name\n"
+                      "    local -a typed\n"
+                      "    read -r -a typed <<<\"${before%%\"$current\"}\"\n"
+                      "    COMPREPLY=()\n"
+                      "    while IFS= read -r name; do\n"
+                      "        printf -v name %%q \"$name\"\n"
+                      "        if [[ $name == \"$current\"* ]]; then\n"
+                      "            COMPREPLY+=(\"$name\")\n"
+                      "        fi\n"
+                      "    done < <(shardgate completion names -- \"${typed[@]:1}\" 2>/dev/null)\n}\n"
                       "complete -o default -F _shardgate shardgate\n");
 }
 

@@ -15,6 +15,7 @@
 #include "proto/audit.h"
 #include "proto/base/logger.h"
 #include "proto/base/mem.h"
+#include "supervisor/base/shell.h"
 #include "supervisor/cli/args.h"
 #include "supervisor/cli/exported.h"
 #include "supervisor/cli/table.h"
@@ -251,10 +252,11 @@ static enum sg_err ask_shard(const struct lanes *l, const struct request *r, str
     if (r->routing_number.n == AUDIT_GROUP) {
         return fail(a, out, SG_NOTFOUND, arena_printf(a, "%s holds no audit trail", l->dir));
     }
+    char word[SHELL_WORD_SIZE(PATH_SIZE_MAX)];
     return fail(
         a, out, SG_NOTFOUND,
         arena_printf(a, "%s holds no replica of %s: 'shardgate shards list --data-dir %s' shows what it does",
-                     l->dir, aba_text(r->routing_number, aba), l->dir));
+                     l->dir, aba_text(r->routing_number, aba), shell_word(l->dir, word, sizeof word)));
 }
 
 /* --- Of all lanes: shards list, journal dump ------------------------------------------------- */

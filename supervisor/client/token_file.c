@@ -25,9 +25,9 @@ enum sg_err token_file_read(const char *path, char out[TOKEN_TEXT_SIZE], char *w
     if ((st.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
         (void)close(fd);
         (void)snprintf(why, why_size,
-                       "token %s: others may read it: 'chmod 600 %s', and if they may have, "
+                       "token %s: others may read it: 'chmod 600' it, and if they may have, "
                        "revoke it and make another",
-                       path, path);
+                       path);
         return SG_REFUSED;
     }
     ssize_t n = read(fd, text, sizeof text - 1);

@@ -4,6 +4,7 @@
 
 #include "proto/base/mem.h"
 #include "shardgate/version.h"
+#include "supervisor/base/shell.h"
 #include "supervisor/config/cluster_yaml.h"
 #include "supervisor/node/node_keys.h"
 #include "supervisor/node/pace.h"
@@ -229,6 +230,7 @@ static void attention_missing(const struct node *n, size_t i, bool quorum, struc
 {
     const struct node_member *m = &n->members[i];
     char text[448];
+    char word[SHELL_WORD_SIZE(ADDRESS_SIZE_MAX)];
 
     if (strcmp(member_state_name(n, i + 1), "refused") == 0) {
         const struct node_settings *row = catalog_model_node(n->model, i + 1);
@@ -240,9 +242,10 @@ static void attention_missing(const struct node *n, size_t i, bool quorum, struc
                               : "has another data directory than the one it joined with",
                        m->founder->name);
     } else {
-        (void)snprintf(
-            text, sizeof text, "does not answer %s%s: start shardgated there, then 'shardgate ping %s'",
-            n->self->name, quorum ? "; its shards go on with the other nodes" : "", m->founder->client);
+        (void)snprintf(text, sizeof text,
+                       "does not answer %s%s: start shardgated there, then 'shardgate ping %s'",
+                       n->self->name, quorum ? "; its shards go on with the other nodes" : "",
+                       shell_word(m->founder->client, word, sizeof word));
     }
     attention_cause(list, "node", m->founder->name, text, "node", m->founder->name);
 }
@@ -253,13 +256,14 @@ static void attention_standby(const struct node *n, uint64_t id, struct symptoms
     const struct founder *f = n->members[id - 1].founder;
     uint32_t behind_ms;
     char text[448];
+    char word[SHELL_WORD_SIZE(ADDRESS_SIZE_MAX)];
 
     if (f != n->self && !member_is_alive(n, id)) {
         (void)snprintf(
             text, sizeof text,
             "the standby does not answer %s: were this site lost now, what is accepted since would be, too: "
             "'shardgate ping %s'",
-            n->self->name, f->client);
+            n->self->name, shell_word(f->client, word, sizeof word));
         attention_cause(list, "standby", f->name, text, "node", f->name);
     } else if (members_standby_behind(n, id, &behind_ms) && behind_ms > STANDBY_TELL_MS) {
         (void)snprintf(
@@ -285,6 +289,7 @@ static size_t attention_nodes(const struct node *n, size_t stranded, struct symp
         size_t i = id - 1;
         const struct node_member *m = &n->members[i];
         char text[448];
+        char word[SHELL_WORD_SIZE(ADDRESS_SIZE_MAX)];
         if (!node_has_come(n, id)) {
             continue; /* 'op list' tells of it. */
         }
@@ -299,13 +304,14 @@ static size_t attention_nodes(const struct node *n, size_t stranded, struct symp
             attention_missing(n, i, down <= node_members_count(n) / 2 && stranded == 0, list);
         } else if (m->founder != n->self && !m->has_status) {
             (void)snprintf(text, sizeof text, "is starting: 'shardgate ping %s' says when it is up",
-                           m->founder->client);
+                           shell_word(m->founder->client, word, sizeof word));
             attention(list, "node", m->founder->name, text);
         } else if (m->founder != n->self && m->status.stopped_groups > 0) {
             (void)snprintf(text, sizeof text,
                            "%u of its replicas are stopped: its log and 'shardgate --connect %s shards list' "
                            "say why",
-                           (unsigned)m->status.stopped_groups, m->founder->client);
+                           (unsigned)m->status.stopped_groups,
+                           shell_word(m->founder->client, word, sizeof word));
             attention(list, "node", m->founder->name, text);
         }
         char difference[320];

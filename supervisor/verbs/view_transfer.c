@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "supervisor/base/shell.h"
 #include "supervisor/verbs/view_parts.h"
 #include "proto/traceparent.h"
 
@@ -202,6 +203,7 @@ static bool fail_missing(struct view *v, struct span id, const char *text)
     char aba[ABA_TEXT_SIZE];
     char time[TIME_TEXT_SIZE];
     char file[48] = "cancelled";
+    char word[SHELL_WORD_SIZE(TRANSFER_ID_SIZE_MAX)];
     enum sg_err err = state_transfer_removed(v->rows, id, &was);
 
     (void)aba_text(v->routing_number, aba);
@@ -223,8 +225,8 @@ static bool fail_missing(struct view *v, struct span id, const char *text)
     return view_fail(
         v, SG_CONFLICT,
         "transfer %s was accepted by shard %s, %s, and removed from every replica after its retention: "
-        "'shardgate transfers trace %s --archive DIR' finds it in an archive",
-        text, aba, file, text);
+        "'shardgate transfers trace --archive DIR %s%s' finds it in an archive",
+        text, aba, file, text[0] == '-' ? "-- " : "", shell_word(text, word, sizeof word));
 }
 
 bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct transfer_row *row,

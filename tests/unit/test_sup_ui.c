@@ -67,10 +67,31 @@ static void test_commands_in_sentences(void **state)
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bytes out = BYTES_NONE;
-        ui_sentence(&out, rows[i].text);
+        ui_advice(&out, rows[i].text);
         if (strcmp(text_of(&out), rows[i].html) != 0) {
             fail_msg("%s: %s", rows[i].reason, (const char *)out.p);
         }
+        bytes_release(&out);
+    }
+}
+
+static void test_quoted_commands_stay_text(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *kind;
+        bool is_offered;
+    } rows[] = {{"exceptions", true},
+                {"hold", false},
+                {"upload", false},
+                {"webhook", false},
+                {"a later kind", false}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bytes out = BYTES_NONE;
+        json_t *row = json_pack("{s:s,s:s}", "kind", rows[i].kind, "text", "run 'shardgate files requeue 1'");
+        ui_attention(&out, row);
+        assert_int_equal(strstr(text_of(&out), "<code") != NULL, rows[i].is_offered);
+        json_decref(row);
         bytes_release(&out);
     }
 }
@@ -102,7 +123,8 @@ static void test_views(void **state)
         unsigned status;
     } rows[] = {
         {"the day", GET("/ui/"), "shardgate windows next", 200},
-        {"what needs a person", GET("/ui/"), CODE("shardgate files show 17"), 200},
+        {"what needs a person, with a reason of others", GET("/ui/"), "&#39;shardgate files show 17&#39;",
+         200},
         {"without its slash", GET("/ui"), "Location: /ui/", 303},
         {"many, of which a page has some", GET("/ui/shards"), "Page 2</a>", 200},
         {"the last of them", GET("/ui/shards?page=9"), "1000 found", 200},
@@ -245,6 +267,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_what_is_written),
         cmocka_unit_test(test_commands_in_sentences),
+        cmocka_unit_test(test_quoted_commands_stay_text),
         cmocka_unit_test(test_views),
         cmocka_unit_test(test_a_token_typed_once),
         cmocka_unit_test(test_a_token_that_others_could_hear),

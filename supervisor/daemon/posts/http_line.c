@@ -95,6 +95,17 @@ static void note_error(struct http_line *l, CURLcode code)
     }
 }
 
+/* Sets both places that libcurl takes authorities from: the handle keeps those of the request before. */
+static void trust(struct http_line *l, const char *ca)
+{
+    char *system_file = NULL;
+    char *system_dir = NULL;
+    CHECK(curl_easy_getinfo(l->curl, CURLINFO_CAINFO, &system_file) == CURLE_OK);
+    CHECK(curl_easy_getinfo(l->curl, CURLINFO_CAPATH, &system_dir) == CURLE_OK);
+    SET(l, CURLOPT_CAINFO, ca != NULL ? ca : system_file);
+    SET(l, CURLOPT_CAPATH, ca != NULL ? NULL : system_dir);
+}
+
 void http_line_post(struct http_line *l, const struct http_ask *ask, struct http_reply *out)
 {
     struct curl_slist *headers = NULL;
@@ -113,9 +124,7 @@ void http_line_post(struct http_line *l, const struct http_ask *ask, struct http
     SET(l, CURLOPT_POSTFIELDS, (const char *)ask->body.p);
     SET(l, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)ask->body.n);
     SET(l, CURLOPT_TIMEOUT_MS, (long)ask->timeout_ms);
-    if (ask->ca != NULL) {
-        SET(l, CURLOPT_CAINFO, ask->ca);
-    }
+    trust(l, ask->ca);
     CURLcode code = curl_easy_perform(l->curl);
     if (code == CURLE_OK) {
         (void)curl_easy_getinfo(l->curl, CURLINFO_RESPONSE_CODE, &status);

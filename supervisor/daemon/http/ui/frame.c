@@ -101,7 +101,7 @@ void ui_show_problem(struct bytes *out, const char *title, const char *detail)
 {
     head(out, title, "", "");
     html_put(out, "<main id=\"main\" class=\"alone\"><h1>%s</h1>\n<p>", title);
-    ui_sentence(out, detail);
+    html_put(out, "%s", detail);
     html_put(out, "</p>\n<p><a href=\"/ui/\">Today</a></p></main></body></html>\n");
 }
 
@@ -125,7 +125,7 @@ void ui_show_why(struct bytes *out, const struct ui_shard *s)
 {
     if (s->why != NULL) {
         html_put(out, "<p class=\"note bad\">%s: ", s->routing_number);
-        ui_sentence(out, s->why);
+        html_put(out, "%s", s->why);
         html_put(out, "</p>\n");
     }
 }

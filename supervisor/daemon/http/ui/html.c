@@ -166,7 +166,7 @@ static size_t command_length(const char *text)
     return strncmp(text, start, sizeof start - 1) == 0 && text[n] == '\'' && n < COMMAND_SIZE ? n : 0;
 }
 
-void ui_sentence(struct bytes *out, const char *text)
+void ui_advice(struct bytes *out, const char *text)
 {
     while (*text != '\0') {
         const char *quote = strchr(text, '\'');
@@ -181,6 +181,21 @@ void ui_sentence(struct bytes *out, const char *text)
             text += plain;
         }
     }
+}
+
+void ui_attention(struct bytes *out, const json_t *row)
+{
+    /* Rows of other kinds may quote a bank, a server or an operator. */
+    static const char *const own_words[] = {"capacity", "exceptions",  "held",     "left behind",
+                                            "pace",     "quarantined", "rejected", "retention",
+                                            "sealing",  "slow",        "window"};
+    for (size_t i = 0; i < sizeof own_words / sizeof own_words[0]; i++) {
+        if (strcmp(ui_text(row, "kind"), own_words[i]) == 0) {
+            ui_advice(out, ui_text(row, "text"));
+            return;
+        }
+    }
+    html_put(out, "%s", ui_text(row, "text"));
 }
 
 /* --- Tables ------------------------------------------------------------------------------------------- */

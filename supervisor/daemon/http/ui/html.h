@@ -27,9 +27,11 @@ void ui_time(struct bytes *out, const char *time);
 void ui_state(struct bytes *out, const char *state);
 /* To be copied into a shell: what data brings into it are routing numbers, numbers of files, and names of nodes. */
 void ui_command(struct bytes *out, const char *fmt, ...) PRINTF_LIKE(2, 3);
-/* A sentence; the commands that it names in quotes can be copied, too. What a bank or a person wrote may stand in it, so
- * a command with anything that a shell would take for more than a word remains text. */
-void ui_sentence(struct bytes *out, const char *text);
+/* Write a sentence, and offer the commands that it has in quotes for copying. The sentence must consist of our own
+ * words only. Write any text that may quote a bank or a user with html_put(). */
+void ui_advice(struct bytes *out, const char *text);
+/* Write the text of a row of status. Its commands are offered only if its kind never quotes anyone. */
+void ui_attention(struct bytes *out, const json_t *row);
 
 /* --- Tables --------------------------------------------------------------------------------------- */
 

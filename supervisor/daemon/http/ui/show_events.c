@@ -33,7 +33,7 @@ static void show_event(struct ui_table *t, const struct told *one)
     ui_cell(t);
     html_put(t->out, "%s", ui_text(one->event, "subject"));
     ui_cell(t);
-    ui_sentence(t->out, ui_text(one->event, "text"));
+    html_put(t->out, "%s", ui_text(one->event, "text"));
 }
 
 void ui_show_events(struct bytes *out, const struct ui_shard *shards, size_t count)

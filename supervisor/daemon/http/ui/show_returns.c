@@ -17,7 +17,7 @@ static void show_item(struct ui_table *t, const char *aba, const json_t *item, c
     ui_cell(t);
     if (last != NULL) {
         html_put(t->out, "%s; ", ui_text(item, "why"));
-        ui_sentence(t->out, ui_text(item, last));
+        ui_advice(t->out, ui_text(item, last));
         html_put(t->out, " ");
     } else if (strcmp(ui_text(item, "state"), "matched") != 0) {
         html_put(t->out, "An exception (%s): %s ", ui_text(item, "state"), ui_text(item, "why"));

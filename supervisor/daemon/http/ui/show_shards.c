@@ -74,7 +74,7 @@ static void show_row(struct ui_table *t, const json_t *row)
     }
     if (ui_text(row, "why")[0] != '\0') {
         html_put(out, " ");
-        ui_sentence(out, ui_text(row, "why"));
+        html_put(out, "%s", ui_text(row, "why"));
     }
     ui_cell(t);
     html_put(out, "%s", leader_of(row));

@@ -201,7 +201,7 @@ static void show_attention(struct bytes *out, const json_t *status)
         ui_cell(&t);
         ui_count(out, ui_number(row, "count"));
         ui_cell(&t);
-        ui_sentence(out, ui_text(row, "text"));
+        ui_attention(out, row);
     }
     ui_table_end(&t);
     html_put(out, "</section>\n");
