@@ -39,6 +39,7 @@ const size_t ui_assets_count = sizeof ui_assets / sizeof ui_assets[0];
 set(mains ${CMAKE_CURRENT_SOURCE_DIR}/daemon/main.c ${CMAKE_CURRENT_SOURCE_DIR}/cli/main.c)
 # What the client stands on, beside net/.
 set(client_base
+    ${CMAKE_CURRENT_SOURCE_DIR}/base/address.c
     ${CMAKE_CURRENT_SOURCE_DIR}/base/verb.c
     ${CMAKE_CURRENT_SOURCE_DIR}/verbs/facts.c)
 shardgate_objects(supervisor_client_base SOURCES ${client_base})

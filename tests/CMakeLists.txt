@@ -89,10 +89,18 @@ foreach(script IN LISTS cluster_scripts)
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir}")
 endforeach()
 # These judge no times and flush little: they run one after the other beside the others, on ports of their own.
-foreach(name verbs documents build inbound inbound_once bank_answers holds keys access gpg)
+foreach(name verbs documents build inbound inbound_once bank_answers holds keys access gpg names text)
     set_tests_properties(cluster_${name} PROPERTIES RESOURCE_LOCK cluster_beside COST 100
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir};SHARDGATE_FIRST_PORT=10000")
 endforeach()
+# These know their nodes by a host name.
+foreach(name forming failover transfers lag lanes hands upload_kill verbs holds)
+    set_property(TEST cluster_${name} APPEND PROPERTY ENVIRONMENT SHARDGATE_HOST=localhost)
+endforeach()
+# Host names once more with the programs of this build, which has ASan and UBSan.
+add_test(NAME cluster_names_asan COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster/test_names.py)
+set_tests_properties(cluster_names_asan PROPERTIES LABELS cluster TIMEOUT 300 RESOURCE_LOCK cluster_beside COST 100
+    ENVIRONMENT "SHARDGATE_BIN_DIR=${CMAKE_BINARY_DIR}/bin")
 set_tests_properties(cluster_kills PROPERTIES TIMEOUT 900 COST 1000)
 
 # The promises to users of earlier releases (compat/README.md). Building the releases takes minutes, so it begins early.

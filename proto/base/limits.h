@@ -127,6 +127,10 @@
 #define ESTIMATE_MAX_MS (30 * 86400000ull) /* and never a longer one than this. */
 #define RECONNECT_MIN_MS 50                /* Between nodes. */
 #define RECONNECT_MAX_MS 500
+#define PEER_SILENCE_S 4     /* Without a frame from a node, until its host name is resolved again. */
+#define CONNECT_QUICK_MS 400 /* To connect to one of a name's several addresses, before the next is tried. */
+#define CONNECT_SLOW_MS \
+    3000 /* To connect to a name's only address, or on a second try, before it is resolved again. */
 #define PIPE_READ_BYTES (64u << 10)  /* A connection on NNG reads with at least this much room, */
 #define PIPE_KEPT_BYTES (256u << 10) /* and keeps no larger buffer when that is empty. */
 #define PIPES_UNREAPED_MAX \
@@ -633,6 +637,7 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define CONFIG_SIZE_MAX_BYTES (7u << 19) /* A file to be applied, in one request. */
 #define CONFIG_DEPTH_MAX 16              /* Nesting of a YAML file. */
 #define CONFIG_VALUES_MAX 400000
+#define CONFIG_ANCHORS_MAX 1000 /* In a YAML file of other software. */
 #define ZONE_FILE_SIZE_MAX_BYTES (64u << 10)
 #define ZONES_MAX 256                        /* Different ones in use on a node. */
 #define SETTINGS_SIZE_MAX_BYTES (128u << 10) /* Everything one shard needs, encoded. */

@@ -2,12 +2,12 @@
 
 #include <stdbool.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <nng/nng.h>
 
 #include "proto/base/check.h"
+#include "supervisor/base/address.h"
 
 #define ADDRESS_HINT \
     " (write it as tcp://host:port or ipc:///path; to listen, it must be one of this machine)"
@@ -42,24 +42,9 @@ enum sg_err net_err(int rv, const char *what, const char *address, char *why, si
     return err;
 }
 
-static bool is_port(const char *text)
-{
-    size_t n = strspn(text, "0123456789");
-    unsigned long port = strtoul(text, NULL, 10);
-    return n > 0 && n <= 5 && text[n] == '\0' && port >= 1 && port <= 65535;
-}
-
 enum sg_err net_address_check(const char *what, const char *address, char *why, size_t why_size)
 {
-    static const char tcp[] = "tcp://";
-    static const char ipc[] = "ipc://";
-    bool good = false;
-    if (strncmp(address, tcp, sizeof(tcp) - 1) == 0) {
-        const char *host = address + sizeof(tcp) - 1;
-        const char *colon = strrchr(host, ':');
-        good = colon != NULL && colon != host && is_port(colon + 1);
-    } else if (strncmp(address, ipc, sizeof(ipc) - 1) == 0) {
-        good = address[sizeof(ipc) - 1] != '\0';
-    }
-    return good ? SG_OK : net_err(NNG_EADDRINVAL, what, address, why, why_size);
+    struct net_address a;
+    bool is_good = net_address_parse(address, &a) && (a.is_local || strcmp(a.host, NET_HOST_ANY) != 0);
+    return is_good ? SG_OK : net_err(NNG_EADDRINVAL, what, address, why, why_size);
 }

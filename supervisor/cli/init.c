@@ -20,8 +20,12 @@
 
 #include "proto/base/hash.h"
 #include "proto/base/keyring.h"
+#include "supervisor/base/address.h"
+#include "supervisor/base/network.h"
+#include "supervisor/base/shell.h"
 #include "supervisor/catalog/catalog.h"
 #include "supervisor/cli/verbs.h"
+#include "supervisor/config/endpoint_yaml.h"
 #include "supervisor/config/text_file.h"
 #include "supervisor/net/tls_make.h"
 
@@ -271,7 +275,29 @@ static enum cli_exit spread_revoked(struct init *i, struct span cert)
 
 static bool is_here(const char *host)
 {
-    return strncmp(host, "127.", 4) == 0 || strcmp(host, "localhost") == 0;
+    return net_host_is_loopback(host);
+}
+
+/* Appends head, the node's address as a YAML scalar, and tail. Clients have the port behind that for nodes. */
+static void print_address(struct bytes *out, const char *head, const struct init_node *n, bool is_client,
+                          const char *tail)
+{
+    struct net_address a = {.is_local = false};
+    char text[NET_ADDRESS_TEXT_SIZE];
+
+    (void)snprintf(a.host, sizeof a.host, "%s", n->host);
+    (void)snprintf(a.port, sizeof a.port, "%u", (uint16_t)(n->port + is_client));
+    bytes_printf(out, "%s", head);
+    yaml_print_text(out, span_str(net_address_text(&a, text)));
+    bytes_printf(out, "%s", tail);
+}
+
+static void print_path(struct bytes *out, const char *key, const char *dir, const char *name)
+{
+    struct bytes path = BYTES_NONE;
+    bytes_printf(&path, "%s/%s", dir, name);
+    yaml_print_field(out, "", key, span_bytes(&path));
+    bytes_release(&path);
 }
 
 static enum cli_exit write_node(struct init *i, const struct init_node *n)
@@ -286,18 +312,19 @@ static enum cli_exit write_node(struct init *i, const struct init_node *n)
     bytes_printf(&text,
                  "# Written by 'shardgate init'. All keys: docs/configuration.md.\ncluster: %s\nnode: %s\n",
                  i->cluster, n->name);
-    bytes_printf(&text, "data_dir: %s/data\n", is_here(n->host) ? home : MACHINE_STATE_DIR);
-    bytes_printf(&text, "peer: tcp://%s:%u\nclient: tcp://%s:%u\ntls:\n", n->host, n->port, n->host,
-                 n->port + 1);
-    static const char *const keys[][2] = {{"cert", "cert"}, {"key", "key"}, {"ca", "ca"}, {"crl", "crl"}};
-    for (size_t k = 0; k < sizeof keys / sizeof keys[0]; k++) {
-        bytes_printf(&text, "  %s: %s/%s.pem\n", keys[k][0], home, keys[k][1]);
-    }
-    bytes_printf(&text, "key_file: %s/storage.key\nnodes:\n", home);
+    print_path(&text, "data_dir", is_here(n->host) ? home : MACHINE_STATE_DIR, "data");
+    print_address(&text, "peer: ", n, false, "\n");
+    print_address(&text, "client: ", n, true, "\ntls:\n");
+    print_path(&text, "  cert", home, "cert.pem");
+    print_path(&text, "  key", home, "key.pem");
+    print_path(&text, "  ca", home, "ca.pem");
+    print_path(&text, "  crl", home, "crl.pem");
+    print_path(&text, "key_file", home, "storage.key");
+    bytes_printf(&text, "nodes:\n");
     for (size_t k = 0; k < i->nodes_count; k++) {
-        const struct init_node *o = &i->nodes[k];
-        bytes_printf(&text, "  %s: {peer: \"tcp://%s:%u\", client: \"tcp://%s:%u\"}\n", o->name, o->host,
-                     o->port, o->host, o->port + 1);
+        bytes_printf(&text, "  %s: ", i->nodes[k].name);
+        print_address(&text, "{peer: ", &i->nodes[k], false, "");
+        print_address(&text, ", client: ", &i->nodes[k], true, "}\n");
     }
     (void)snprintf(file, sizeof file, "nodes/%s/node.yaml", n->name);
     enum cli_exit status = put(i, file, span_bytes(&text), false);
@@ -317,11 +344,13 @@ static enum cli_exit write_tool(struct init *i, const char *folder)
         "current: %s\nclusters:\n  %s:\n    addresses:\n",
         i->cluster, i->cluster);
     for (size_t k = 0; k < i->nodes_count; k++) {
-        bytes_printf(&text, "      - tcp://%s:%u\n", i->nodes[k].host, i->nodes[k].port + 1);
+        print_address(&text, "      - ", &i->nodes[k], true, "\n");
     }
     for (const char *at = i->nodes_count == 0 ? i->before.addresses : ""; *at != '\0';) {
         size_t n = strcspn(at, ",");
-        bytes_printf(&text, "      - %.*s\n", (int)n, at);
+        bytes_printf(&text, "      - ");
+        yaml_print_text(&text, span_of(at, n));
+        bytes_printf(&text, "\n");
         at += n + (at[n] == ',');
     }
     bytes_printf(&text, "    ca: ca.pem\n    cert: cert.pem\n    key: key.pem\n");
@@ -333,7 +362,30 @@ static enum cli_exit write_tool(struct init *i, const char *folder)
 
 /* --- The command ----------------------------------------------------------------------------------- */
 
-/* "n1=10.0.0.1,n2=10.0.0.2:7500" */
+/* Reads HOST, HOST:PORT, an IPv6 address, or one in brackets with or without a port. The port is 0 if there is none. */
+static bool take_host(struct span text, struct init_node *node)
+{
+    static const char name_characters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+    struct net_address a = {.port = "0"};
+    char whole[ADDRESS_SIZE_MAX + 1];
+    uint64_t port = 0;
+
+    bool is_bracketed = text.n > 2 && text.p[0] == '[' && text.p[text.n - 1] == ']';
+    struct span host = is_bracketed ? span_of(text.p + 1, text.n - 2) : text;
+    if (network_is_address(host) || memchr(host.p, ':', host.n) == NULL) {
+        (void)span_cstr(host, a.host, sizeof a.host);
+    } else if (!net_address_parse_host_port(span_cstr(text, whole, sizeof whole), &a)) {
+        return false;
+    }
+    host = span_str(a.host);
+    (void)span_cstr(host, node->host, sizeof node->host);
+    bool has_port = args_number(a.port, &port);
+    node->port = (unsigned)port;
+    return has_port && port < UINT16_MAX && host.n > 0 && host.n <= HOST_SIZE_MAX &&
+           (network_is_address(host) || strspn(a.host, name_characters) == host.n);
+}
+
+/* "n1=10.0.0.1,n2=db2.example.net:7500,n3=[2001:db8::3]" */
 static enum cli_exit take_nodes(struct init *i)
 {
     const char *at = i->cli->args.option[OPTION_NODES];
@@ -348,19 +400,16 @@ static enum cli_exit take_nodes(struct init *i)
             return cli_fail(i->cli, CLI_USAGE, "--nodes: %d to %d of NAME=HOST[:PORT], separated by commas",
                             REPLICAS_MIN, REPLICAS_MAX);
         }
-        *node = (struct init_node){.port = PORT};
         (void)span_cstr(span_of(at, (size_t)(equals - at)), node->name, sizeof node->name);
-        (void)span_cstr(span_of(equals + 1, n - (size_t)(equals + 1 - at)), node->host, sizeof node->host);
-        char *colon = strrchr(node->host, ':');
-        uint64_t port = 0;
-        if (colon != NULL) {
-            *colon = '\0';
-            if (!args_number(colon + 1, &port) || port < 1 || port > 65534) {
-                return cli_fail(i->cli, CLI_USAGE, "--nodes: %s: the port is none", node->name);
-            }
-            node->port = (unsigned)port;
-        } else if (is_here(node->host)) {
-            node->port += (unsigned)(10 * i->nodes_count);
+        if (!take_host(span_of(equals + 1, n - (size_t)(equals + 1 - at)), node)) {
+            return cli_fail(
+                i->cli, CLI_USAGE,
+                "--nodes: %s: expected a host name or an IP address, and optionally a port from 1 to "
+                "65534, as in db1.example.net:7410 or [2001:db8::1]:7410",
+                node->name);
+        }
+        if (node->port == 0) {
+            node->port = PORT + (is_here(node->host) ? (unsigned)(10 * i->nodes_count) : 0);
         }
         for (size_t k = 0; k < i->nodes_count; k++) {
             const struct init_node *o = &i->nodes[k];
@@ -429,9 +478,10 @@ static enum cli_exit make_one(struct init *i, const char *owner)
         status = write_tool(i, folder);
     }
     if (status == CLI_DONE) {
-        (void)printf("%s/%s has a new certificate for %s, valid for %d days%s\n", i->dir, folder, owner,
-                     CERTIFICATE_DAYS,
-                     is_node ? ": copy it to the node, which takes it within a minute" : "");
+        (void)printf(
+            "%s/%s has a new certificate for %s, valid for %d days%s\n", i->dir, folder, owner,
+            CERTIFICATE_DAYS,
+            is_node ? ". Copy only cert.pem and key.pem to the node, which loads them within a minute." : "");
     }
     return status;
 }
@@ -463,21 +513,25 @@ static enum cli_exit revoke_one(struct init *i, const char *owner)
 static void say_next(const struct init *i)
 {
     const char *name = i->nodes[0].name;
+    const char *host = i->nodes[0].host;
+    bool is_ipv6 = strchr(host, ':') != NULL;
+    char dir[SHELL_WORD_SIZE(PATH_SIZE_MAX)];
 
+    (void)shell_word(i->dir, dir, sizeof dir);
     (void)printf("%s has what the cluster %s begins with. ", i->dir, i->cluster);
     if (is_here(i->nodes[0].host)) {
-        (void)printf("For each node:\n  shardgated --config %s/nodes/%s/node.yaml\n", i->dir, name);
+        (void)printf("For each node:\n  shardgated --config %s/nodes/%s/node.yaml\n", dir, name);
     } else {
-        (void)printf("For each node, to its machine:\n  scp %s/nodes/%s/* root@%s:" MACHINE_DIR
+        (void)printf("For each node, to its machine:\n  scp %s/nodes/%s/* root@%s%s%s:" MACHINE_DIR
                      "/\nand there:\n"
                      "  systemd-tmpfiles --create shardgated.conf && systemctl restart shardgated\n",
-                     i->dir, name, i->nodes[0].host);
+                     dir, name, is_ipv6 ? "\\[" : "", host, is_ipv6 ? "\\]" : "");
     }
     (void)printf(
         "Then, here:\n  export SHARDGATE_CONFIG=%s/users/admin/config.yaml\n  shardgate status\n"
         "Keep %s/ca.key away from the nodes: who has it can be anybody. Keep a copy of storage.key:\n"
         "without it nobody can read what the nodes store.\n",
-        i->dir, i->dir);
+        dir, i->dir);
 }
 
 static enum cli_exit make_all(struct init *i)

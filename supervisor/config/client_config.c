@@ -88,7 +88,8 @@ enum sg_err client_config_load(const char *path, const char *cluster, struct cli
 {
     struct arena a = ARENA_INIT;
     struct bytes text = BYTES_NONE;
-    struct yaml_reader r = {.source = path, .arena = &a, .why = why, .why_size = why_size};
+    struct yaml_reader r = {
+        .source = path, .arena = &a, .why = why, .why_size = why_size, .takes_utf8 = true};
 
     memset(out, 0, sizeof *out);
     enum sg_err err = text_file_read(path, &text, why, why_size);

@@ -351,14 +351,36 @@ bool endpoint_yaml_read(struct yaml_reader *r, const struct yaml_pair *pair, str
 
 /* --- Printing ----------------------------------------------------------------------- */
 
+/* If s begins with a character that YAML or a terminal would act on, return its size in UTF-8. Otherwise return 0. */
+static size_t control_at(struct span s, unsigned *code)
+{
+    *code = s.p[0];
+    if (s.n >= 2 && s.p[0] == 0xc2 && s.p[1] < 0xa0) {
+        *code = s.p[1];
+        return 2;
+    }
+    if (s.n >= 3 && s.p[0] >> 4 == 0xe) {
+        *code = (s.p[0] & 0x0fu) << 12 | (s.p[1] & 0x3fu) << 6 | (s.p[2] & 0x3fu);
+        return *code == 0x2028 || *code == 0x2029 || *code == 0xfeff || *code >= 0xfffe ? 3 : 0;
+    }
+    return *code < 0x20 || *code == 0x7f ? 1 : 0;
+}
+
 void yaml_print_text(struct bytes *out, struct span s)
 {
     bytes_append(out, "\"", 1);
-    for (size_t i = 0; i < s.n; i++) {
+    for (size_t i = 0; i < s.n;) {
+        unsigned code;
+        size_t size = control_at(span_of(s.p + i, s.n - i), &code);
+        if (size > 0) {
+            bytes_printf(out, "\\u%04x", code);
+            i += size;
+            continue;
+        }
         if (s.p[i] == '"' || s.p[i] == '\\') {
             bytes_append(out, "\\", 1);
         }
-        bytes_append(out, &s.p[i], 1);
+        bytes_append(out, &s.p[i++], 1);
     }
     bytes_append(out, "\"", 1);
 }

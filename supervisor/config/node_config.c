@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "supervisor/base/address.h"
 #include "supervisor/catalog/catalog.h"
 #include "supervisor/config/gateway_yaml.h"
 #include "supervisor/config/log_yaml.h"
@@ -447,17 +448,12 @@ static bool read_key(struct yaml_reader *r, const struct yaml_node *root, struct
     return true;
 }
 
-/* Nobody but this machine hears what is said there. */
+/* Return true if only this machine can reach the address. */
 static bool is_private(const char *address)
 {
-    static const char *const local[] = {"ipc://",    "tcp://127.",      "tcp://localhost:", "tcp://[::1]:",
-                                        "uv://127.", "uv://localhost:", "uv://[::1]:"};
-    for (size_t i = 0; i < sizeof local / sizeof local[0]; i++) {
-        if (strncmp(address, local[i], strlen(local[i])) == 0) {
-            return true;
-        }
-    }
-    return false;
+    struct net_address a;
+    return strncmp(address, "ipc://", 6) == 0 ||
+           (net_address_parse_host_port(strstr(address, "://") + 3, &a) && net_host_is_loopback(a.host));
 }
 
 static bool clear_is_meant(struct yaml_reader *r, const struct yaml_node *root, struct node_config *c)
@@ -554,7 +550,8 @@ enum sg_err node_config_read(const char *source, struct span text, struct node_c
                              size_t why_size)
 {
     struct arena a = ARENA_INIT;
-    struct yaml_reader r = {.source = source, .arena = &a, .why = why, .why_size = why_size};
+    struct yaml_reader r = {
+        .source = source, .arena = &a, .why = why, .why_size = why_size, .takes_utf8 = true};
 
     memset(out, 0, sizeof *out);
     const struct yaml_node *root = yaml_load(&r, text);
@@ -578,4 +575,14 @@ enum sg_err node_config_load(const char *path, struct node_config *out, char *wh
     (void)snprintf(out->path, sizeof out->path, "%s", path);
     bytes_release(&text);
     return err;
+}
+
+const char *node_config_advertised(const struct node_config *c)
+{
+    for (size_t i = 0; i < c->founders_count; i++) {
+        if (strcmp(c->founders[i].name, c->node) == 0) {
+            return c->founders[i].client;
+        }
+    }
+    return c->clients[0];
 }

@@ -100,5 +100,7 @@ MUST_USE enum sg_err node_config_load(const char *path, struct node_config *out,
 /* The same of a text (SG_INVALID); source is what why calls it, as a file's path. */
 MUST_USE enum sg_err node_config_read(const char *source, struct span text, struct node_config *out,
                                       char *why, size_t why_size);
+/* Return this node's client address as its entry under nodes has it, or else the first one that it listens on. */
+const char *node_config_advertised(const struct node_config *c);
 
 #endif

@@ -85,8 +85,9 @@ static const struct yaml_node *scalar(struct yaml_reader *r, const struct yaml_n
 static bool is_printable(struct yaml_reader *r, const struct yaml_node *n, const char *key)
 {
     for (size_t i = 0; i < n->text.n; i++) {
-        if (n->text.p[i] < 0x20 || n->text.p[i] > 0x7e) {
-            return yaml_fail(r, n->line, "%s: only printable ASCII characters are allowed", key);
+        if (n->text.p[i] < 0x20 || n->text.p[i] == 0x7f || (n->text.p[i] > 0x7f && !r->takes_utf8)) {
+            return yaml_fail(r, n->line, "%s: only printable %scharacters are allowed", key,
+                             r->takes_utf8 ? "" : "ASCII ");
         }
     }
     return true;

@@ -40,10 +40,24 @@ bool yaml_fail(struct yaml_reader *r, size_t line, const char *fmt, ...)
 
 /* --- Loading ------------------------------------------------------------------------------- */
 
+/* How large a tree is with its aliases expanded. */
+struct extent {
+    size_t nodes, text_bytes;
+    unsigned depth;
+};
+
+struct anchor {
+    struct span name;
+    struct yaml_node *node;
+    struct extent extent;
+};
+
 struct loader {
     struct yaml_reader *r;
     yaml_parser_t parser;
-    size_t nodes;
+    struct extent seen; /* So far. Its depth is that of the value being loaded. */
+    struct anchor *anchors;
+    size_t anchors_count;
 };
 
 static struct yaml_node *load_value(struct loader *l, const yaml_event_t *first, unsigned depth);
@@ -102,6 +116,30 @@ static struct yaml_node *load_list(struct loader *l, const yaml_event_t *first, 
     return NULL;
 }
 
+/* Appends the pairs of each "<<" value behind the map's own, which so take precedence. */
+static void merge(struct loader *l, struct yaml_node *n)
+{
+    const struct yaml_node own = *n;
+    *n = (struct yaml_node){.kind = own.kind, .line = own.line};
+    for (size_t i = 0; i < own.count; i++) {
+        if (!span_is(own.pairs[i].key, "<<")) {
+            n->pairs = grown(l->r->arena, n->pairs, n->count, sizeof *n->pairs);
+            n->pairs[n->count++] = own.pairs[i];
+        }
+    }
+    for (size_t i = 0; i < own.count; i++) {
+        const struct yaml_node *value = own.pairs[i].value;
+        size_t maps = !span_is(own.pairs[i].key, "<<") ? 0 : value->kind == YAML_LIST ? value->count : 1;
+        for (size_t k = 0; k < maps; k++) {
+            const struct yaml_node *map = value->kind == YAML_LIST ? value->items[k] : value;
+            for (size_t p = 0; map->kind == YAML_MAP && p < map->count; p++) {
+                n->pairs = grown(l->r->arena, n->pairs, n->count, sizeof *n->pairs);
+                n->pairs[n->count++] = map->pairs[p];
+            }
+        }
+    }
+}
+
 static struct yaml_node *load_map(struct loader *l, const yaml_event_t *first, unsigned depth)
 {
     struct yaml_node *n = node_new(l, YAML_MAP, first);
@@ -112,6 +150,9 @@ static struct yaml_node *load_map(struct loader *l, const yaml_event_t *first, u
         struct yaml_node *key;
         if (event.type == YAML_MAPPING_END_EVENT) {
             yaml_event_delete(&event);
+            if (l->r->takes_aliases) {
+                merge(l, n);
+            }
             return n;
         }
         key = load_value(l, &event, depth);
@@ -135,28 +176,84 @@ static struct yaml_node *load_map(struct loader *l, const yaml_event_t *first, u
     return NULL;
 }
 
-static struct yaml_node *load_value(struct loader *l, const yaml_event_t *first, unsigned depth)
+/* Counts a value that lies at this depth. Returns false if that exceeds a limit. */
+static bool count_in(struct loader *l, struct extent more, unsigned depth, size_t line)
 {
-    size_t line = first->start_mark.line + 1;
-    struct yaml_node *n;
+    l->seen.nodes += more.nodes;
+    l->seen.text_bytes += more.text_bytes;
+    l->seen.depth = depth + more.depth > l->seen.depth ? depth + more.depth : l->seen.depth;
+    if (l->seen.depth >= CONFIG_DEPTH_MAX) {
+        return yaml_fail(l->r, line, "the file is nested too deep: the limit is %d levels", CONFIG_DEPTH_MAX);
+    }
+    if (l->seen.nodes > CONFIG_VALUES_MAX) {
+        return yaml_fail(l->r, line, "the file has more than %d keys and values: split it into several files",
+                         CONFIG_VALUES_MAX);
+    }
+    return !l->r->takes_aliases || l->seen.text_bytes <= CONFIG_SIZE_MAX_BYTES ||
+           yaml_fail(l->r, line, "with its aliases expanded, the file has more than %u bytes",
+                     CONFIG_SIZE_MAX_BYTES);
+}
 
-    if (depth >= CONFIG_DEPTH_MAX || ++l->nodes > CONFIG_VALUES_MAX) {
-        (void)yaml_fail(l->r, line, "the text is nested too deep or too large");
-        return NULL;
-    }
-    if (first->type == YAML_SEQUENCE_START_EVENT) {
-        return load_list(l, first, depth + 1);
-    }
-    if (first->type == YAML_MAPPING_START_EVENT) {
-        return load_map(l, first, depth + 1);
-    }
-    if (first->type != YAML_SCALAR_EVENT) {
+static struct yaml_node *load_alias(struct loader *l, const yaml_event_t *event, unsigned depth)
+{
+    size_t line = event->start_mark.line + 1;
+    const char *name = (const char *)event->data.alias.anchor;
+
+    if (!l->r->takes_aliases) {
         (void)yaml_fail(l->r, line, "aliases are not allowed: write the value out");
         return NULL;
     }
-    n = node_new(l, YAML_SCALAR, first);
-    n->text = arena_dup(l->r->arena, span_of(first->data.scalar.value, first->data.scalar.length));
+    for (size_t i = l->anchors_count; i-- > 0;) {
+        if (span_is(l->anchors[i].name, name)) {
+            return count_in(l, l->anchors[i].extent, depth, line) ? l->anchors[i].node : NULL;
+        }
+    }
+    (void)yaml_fail(l->r, line, "the alias *%s has no anchor before it", name);
+    return NULL;
+}
+
+static struct yaml_node *load_scalar(struct loader *l, const yaml_event_t *event)
+{
+    struct yaml_node *n = node_new(l, YAML_SCALAR, event);
+    n->text = arena_dup(l->r->arena, span_of(event->data.scalar.value, event->data.scalar.length));
     return n;
+}
+
+static bool anchor_add(struct loader *l, const yaml_char_t *name, struct yaml_node *n, struct extent extent)
+{
+    if (l->anchors_count == CONFIG_ANCHORS_MAX) {
+        return yaml_fail(l->r, n->line, "the file has more than %d anchors", CONFIG_ANCHORS_MAX);
+    }
+    l->anchors = grown(l->r->arena, l->anchors, l->anchors_count, sizeof *l->anchors);
+    l->anchors[l->anchors_count++] =
+        (struct anchor){arena_dup(l->r->arena, span_str((const char *)name)), n, extent};
+    return true;
+}
+
+static struct yaml_node *load_value(struct loader *l, const yaml_event_t *first, unsigned depth)
+{
+    const struct extent before = l->seen;
+    bool is_list = first->type == YAML_SEQUENCE_START_EVENT;
+    bool is_scalar = first->type == YAML_SCALAR_EVENT;
+
+    if (!is_list && !is_scalar && first->type != YAML_MAPPING_START_EVENT) {
+        return load_alias(l, first, depth);
+    }
+    l->seen.depth = 0;
+    if (!count_in(l, (struct extent){1, is_scalar ? first->data.scalar.length : 0, 0}, depth,
+                  first->start_mark.line + 1)) {
+        return NULL;
+    }
+    struct yaml_node *n = is_scalar ? load_scalar(l, first)
+                          : is_list ? load_list(l, first, depth + 1)
+                                    : load_map(l, first, depth + 1);
+    const yaml_char_t *anchor = is_scalar ? first->data.scalar.anchor
+                                : is_list ? first->data.sequence_start.anchor
+                                          : first->data.mapping_start.anchor;
+    const struct extent own = {l->seen.nodes - before.nodes, l->seen.text_bytes - before.text_bytes,
+                               l->seen.depth - depth};
+    l->seen.depth = before.depth > l->seen.depth ? before.depth : l->seen.depth;
+    return n == NULL || anchor == NULL || !l->r->takes_aliases || anchor_add(l, anchor, n, own) ? n : NULL;
 }
 
 static struct yaml_node *load_document(struct loader *l)

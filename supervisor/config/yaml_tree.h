@@ -31,10 +31,12 @@ struct yaml_reader {
     struct arena *arena;
     char *why;
     size_t why_size;
+    bool takes_utf8;    /* Texts may be UTF-8, as paths on one machine are. Otherwise they are ASCII. */
+    bool takes_aliases; /* Aliases and merge keys are expanded, for the files of other software. */
     bool failed;
 };
 
-/* NULL: not YAML, several documents, aliases (refused: a typo spreads), too
+/* NULL: not YAML, several documents, aliases (unless takes_aliases: a typo spreads), too
  * deep; r->why says where. An empty text is an empty map. */
 struct yaml_node *yaml_load(struct yaml_reader *r, struct span text);
 

@@ -362,6 +362,7 @@ static bool http_port_make(struct daemon *d, size_t connections)
 {
     const struct node_config *c = d->config;
     const struct http_options options = {.address = c->http,
+                                         .advertised = node_config_advertised(c),
                                          .cluster = c->cluster,
                                          .node = c->node,
                                          .tls = d->certificates.clients,

@@ -19,6 +19,7 @@
 #include "proto/base/logger.h"
 #include "proto/base/mem.h"
 #include "proto/client.h"
+#include "supervisor/base/address.h"
 
 #define LOOK_MS 1000
 #define RECORDS "1000" /* At once. */
@@ -165,7 +166,7 @@ static int syslog_open(const char *address)
     struct sockaddr_un local = {.sun_family = AF_UNIX};
     struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
     struct addrinfo *found = NULL;
-    char host[ADDRESS_SIZE_MAX + 1];
+    struct net_address to;
     int fd = -1;
 
     if (address[0] == '/') {
@@ -176,10 +177,11 @@ static int syslog_open(const char *address)
             goto out;
         }
     } else {
-        (void)snprintf(host, sizeof host, "%s", address + strlen("udp://"));
-        char *port = strrchr(host, ':');
-        *port++ = '\0'; /* The configuration was looked at. */
-        if (getaddrinfo(host, port, &hints, &found) != 0) {
+        (void)snprintf(to.host, sizeof to.host, "%s", address + strlen("udp://"));
+        char *port = strrchr(to.host, ':');
+        *port++ = '\0'; /* The configuration was looked at. It may name the port by its service. */
+        bool has_brackets = to.host[0] == '[' && net_address_parse_host_port(address + strlen("udp://"), &to);
+        if (getaddrinfo(to.host, has_brackets ? to.port : port, &hints, &found) != 0) {
             errno = EHOSTUNREACH;
             return -1;
         }

@@ -11,7 +11,8 @@
 #include "proto/base/logger.h"
 #include "proto/base/mem.h"
 #include "supervisor/base/net_err.h"
-#include "supervisor/net/address.h"
+#include "supervisor/net/listen.h"
+#include "supervisor/net/lookup.h"
 #include "supervisor/net/uv_loop.h"
 
 void peers_lock(struct peers *p)
@@ -97,6 +98,14 @@ static void report(struct peers_peer *m, bool is_up)
     }
 }
 
+void peers_unresolved(struct peers_peer *m, const char *why)
+{
+    const struct log_scope scope = {.node = m->peers->name};
+    if (!atomic_exchange(&m->is_unresolved, true)) {
+        logger_line(LOG_ERROR, &scope, "peer.no_address", "peer=%s why=%s", m->name, LOG_TEXT(why));
+    }
+}
+
 /* The pipe is m's, since a frame proved it: its end will be m's connection breaking.
  * false: it has ended already. */
 static bool pipe_book(struct peers *p, struct peers_peer *m, uint32_t pipe)
@@ -120,6 +129,9 @@ static bool pipe_book(struct peers *p, struct peers_peer *m, uint32_t pipe)
 static void frame_deliver(struct peers *p, struct peer_event *e)
 {
     struct peers_peer *m = peers_member(p, p->sink.events->frame(p->sink.impl, e->from, &e->frame));
+    if (m != NULL) {
+        m->patience_s = PEER_SILENCE_S;
+    }
     /* After a break of the incoming connection alone, its return is the first frame. */
     if (m != NULL && pipe_book(p, m, e->pipe) && m->out_stands) {
         report(m, true);
@@ -135,6 +147,7 @@ void peers_deliver(struct peers *p, struct peer_event *e)
         return;
     case EVENT_OUT_UP:
         m->out_stands = true;
+        m->is_unresolved = false;
         report(m, true);
         return;
     case EVENT_OUT_DOWN:
@@ -211,13 +224,43 @@ static void on_watch(struct task *task)
     loop_after(p->loop, &p->watch, p->patience_ms / 2);
 }
 
+static void redial_by_name(struct peers_peer *m)
+{
+    struct net_address at;
+    if (!net_address_parse(m->is_uv ? m->address : m->said, &at) || !lookup_is_needed(&at)) {
+        return;
+    }
+    peers_lock(m->peers);
+    bool is_open = m->is_open;
+    uint32_t pipe = m->out_pipe;
+    peers_unlock(m->peers);
+    if (is_open && m->is_uv) {
+        stream_close(m->stream, "the node is silent");
+    } else if (is_open) {
+        pipes_close(m->out, pipe);
+    }
+}
+
+/* A machine that vanishes resets no connection. If its name leads to another machine by now, our connection to it
+ * would stand for minutes and carry nothing. Ticks are counted instead of time, so that a stall of our own is not
+ * taken for the other node's silence. */
+static void on_second(struct task *task)
+{
+    struct peers *p = CONTAINER_OF(task, struct peers, second);
+    for (struct peers_peer *m = p->members; m < p->members + p->members_count; m++) {
+        if (m->patience_s > 0 && --m->patience_s == 0) {
+            redial_by_name(m);
+        }
+    }
+    loop_after(p->loop, &p->second, 1000);
+}
+
 /* --- Life ------------------------------------------------------------------ */
 
 static enum sg_err listen_open(struct peers *p, const char *address, char *why, size_t why_size)
 {
     const struct pipes_rules rules = peers_in_rules(p);
-    if (strncmp(address, "ipc://", 6) == 0 &&
-        net_address_is_foreign(address + 6)) { /* NNG would remove it. */
+    if (strncmp(address, "ipc://", 6) == 0 && listen_path_is_taken(address + 6)) { /* NNG would remove it. */
         return net_err(NNG_EADDRINUSE, "peer address", address, why, why_size);
     }
     return pipes_listen(&rules, address, &p->in, why, why_size);
@@ -357,6 +400,7 @@ enum sg_err peers_open(const struct peers_options *options, struct peers **out, 
     p->is_sealed = options->tls != NULL;
     p->patience_ms = options->patience_ms != 0 ? options->patience_ms : STREAM_GREET_MS;
     p->watch.run = on_watch;
+    p->second.run = on_second;
     p->identity = p->is_sealed ? tls_identity_ref(options->tls) : NULL;
     (void)snprintf(p->cluster, sizeof p->cluster, "%s", options->cluster != NULL ? options->cluster : "");
     CHECK(pthread_mutex_init(&p->lock, NULL) == 0);
@@ -376,6 +420,7 @@ enum sg_err peers_open(const struct peers_options *options, struct peers **out, 
     if (p->is_sealed) {
         loop_after(p->loop, &p->watch, p->patience_ms / 2);
     }
+    loop_after(p->loop, &p->second, 1000);
     *out = p;
     return SG_OK;
 }
@@ -409,6 +454,7 @@ void peers_close(struct peers *p)
     tls_identity_unref(p->identity);
     loop_cancel(p->loop, &p->drain);
     loop_cancel(p->loop, &p->watch);
+    loop_cancel(p->loop, &p->second);
     while (p->head != NULL) {
         struct peer_event *e = p->head;
         p->head = e->next;

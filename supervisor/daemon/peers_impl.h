@@ -39,6 +39,7 @@ struct peers_peer {
     char name[NAME_SIZE_MAX + 1];
     char said[ADDRESS_SIZE_MAX + 1]; /* Where it is, as file or catalog say. The loop's. */
     struct pipes *out;               /* Its dialer on NNG. */
+    _Atomic bool is_unresolved;      /* The log has said so since the last connection. */
     /* TLS of the connection that stands, and the order of what goes into it. Taken before
      * the link's own lock. */
     pthread_mutex_t seal;
@@ -50,6 +51,8 @@ struct peers_peer {
     uint32_t in_pipe; /* The last one that a frame proved to come from this node over. */
     /* The loop's. */
     bool out_stands, is_up;
+    unsigned
+        patience_s; /* Until its silence makes us resolve its name again; 0: that is done, or it never spoke. */
     uint32_t shaking; /* The connection whose handshake goes on, */
     uint64_t shaking_since_ms;
     /* On libuv; the loop's. */
@@ -90,7 +93,7 @@ struct peers {
     _Atomic uint64_t told_ms; /* That a session was refused. */
     struct peers_peer members[NODES_MAX];
     _Atomic size_t members_count; /* Only grows, on the loop. */
-    struct task drain, watch;
+    struct task drain, watch, second;
     uint64_t patience_ms; /* With a handshake. */
     pthread_mutex_t lock; /* Of what follows and the members' part. */
     struct peer_event *head, *tail;
@@ -127,6 +130,8 @@ void peers_in_removed(struct peers *p, uint32_t pipe);
 /* For the log: somebody who came is no node of ours; a node that we reached did not agree. */
 void peers_refused(struct peers *p, const char *certificate, const char *why);
 void peers_no_tls(const struct peers_peer *m, const char *why);
+/* Log that the member's host name does not resolve, once until it is connected again. Any thread. */
+void peers_unresolved(struct peers_peer *m, const char *why);
 
 /* On libuv. false: the address is for NNG; out is it as the stream wants it. */
 bool peers_uv_address(const char *text, char out[ADDRESS_SIZE_MAX + 1]);

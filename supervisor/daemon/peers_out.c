@@ -180,11 +180,17 @@ static void on_down(void *impl, struct pipe *pipe)
     session_end(m);
 }
 
+static void on_unresolved(void *impl, const char *why)
+{
+    peers_unresolved(impl, why);
+}
+
 struct pipes_rules peers_out_rules(struct peers_peer *m)
 {
     return (struct pipes_rules){.message_size_max_bytes = PEER_REPLIES_MAX_BYTES,
                                 .up = on_up,
                                 .message = on_message,
                                 .down = on_down,
+                                .unresolved = on_unresolved,
                                 .impl = m};
 }

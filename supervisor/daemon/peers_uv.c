@@ -206,6 +206,9 @@ static void line_down(struct stream *s, const char *why)
     if (!was_open && p->is_sealed && stream_host(s)[0] != '\0') { /* It was reached, and did not agree. */
         peers_no_tls(m, why);
     }
+    if (stream_is_unresolved(s)) {
+        peers_unresolved(m, why);
+    }
     m->stream = NULL;
     loop_after(p->loop, &m->dial, m->wait_ms);
     m->wait_ms = m->wait_ms * 2 < RECONNECT_MAX_MS ? m->wait_ms * 2 : RECONNECT_MAX_MS;

@@ -10,6 +10,8 @@
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
 #include "supervisor/base/net_err.h"
+#include "supervisor/net/listen.h"
+#include "supervisor/net/lookup.h"
 
 #define GREETING_SIZE 8
 #define PROTOCOL_REQ 0x30
@@ -52,6 +54,11 @@ struct pipes {
     bool is_reaping;  /* Nobody is accepted until on_reaped(). */
     uint32_t wait_ms; /* The next sleep takes up to this long. */
     uint64_t count;   /* Of connections so far. */
+    /* NNG would dial only the first address of a host name, so a dialer resolves it and gives NNG a numeric one. */
+    bool is_named;
+    struct net_address name;
+    struct lookup *lookup; /* The latest one. */
+    unsigned lookups_count;
     size_t slots_count;
     struct slot slots[];
 };
@@ -64,6 +71,11 @@ static void lock(struct pipes *ps)
 static void unlock(struct pipes *ps)
 {
     (void)pthread_mutex_unlock(&ps->lock);
+}
+
+static bool is_ipc(const char *address)
+{
+    return strncmp(address, "ipc://", 6) == 0;
 }
 
 /* --- Under the lock ------------------------------------------------------------------------------ */
@@ -132,6 +144,63 @@ static void slot_close(struct slot *s)
     nng_stream_close(s->stream);
 }
 
+static void dialer_free(struct pipes *ps)
+{
+    if (ps->dialer != NULL) {
+        nng_stream_dialer_free(ps->dialer);
+        ps->dialer = NULL;
+    }
+}
+
+static int dialer_make(struct pipes *ps, const char *address)
+{
+    int rv = nng_stream_dialer_alloc(&ps->dialer, address);
+    return rv != 0 || is_ipc(address) ? rv
+                                      : nng_stream_dialer_set_bool(ps->dialer, NNG_OPT_TCP_NODELAY, true);
+}
+
+static void sleep_begin(struct pipes *ps)
+{
+    ps->is_sleeping = true;
+    nng_sleep_aio((nng_duration)(1 + nng_random() % ps->wait_ms), ps->aio);
+    ps->wait_ms = 2 * ps->wait_ms < RECONNECT_MAX_MS ? 2 * ps->wait_ms : RECONNECT_MAX_MS;
+}
+
+/* Runs on the lookup's thread and takes the lock. The aio is idle: is_busy has been kept for this call. */
+static void on_lookup(void *impl, const struct lookup_result *result)
+{
+    struct pipes *ps = impl;
+    char address[NET_ADDRESS_TEXT_SIZE];
+    bool is_resolved = result->why[0] == '\0';
+    lock(ps);
+    if (!ps->is_stopped) {
+        dialer_free(ps);
+        if (!is_resolved && ps->rules.unresolved != NULL) {
+            ps->rules.unresolved(ps->rules.impl, result->why);
+        }
+        if (is_resolved && dialer_make(ps, net_address_text(&result->address, address)) == 0) {
+            nng_aio_set_timeout(ps->aio, (nng_duration)result->connect_ms);
+            nng_stream_dialer_dial(ps->dialer, ps->aio);
+        } else {
+            sleep_begin(ps);
+        }
+    }
+    unlock(ps);
+}
+
+static void dial_begin(struct pipes *ps)
+{
+    if (!ps->is_named) {
+        nng_stream_dialer_dial(ps->dialer, ps->aio);
+        return;
+    }
+    lookup_free(ps->lookup); /* Its callback has released the lock and does not take it again. */
+    ps->lookup = lookup_start(&ps->name, ps->lookups_count++, on_lookup, ps);
+    if (ps->lookup == NULL) {
+        sleep_begin(ps);
+    }
+}
+
 /* Asks for the next connection, if there is a place for it. */
 static void connect_next(struct pipes *ps, bool sleeps_first)
 {
@@ -139,14 +208,13 @@ static void connect_next(struct pipes *ps, bool sleeps_first)
         return;
     }
     ps->is_busy = true;
-    ps->is_sleeping = sleeps_first;
+    ps->is_sleeping = false;
     if (sleeps_first) {
-        nng_sleep_aio((nng_duration)(1 + nng_random() % ps->wait_ms), ps->aio);
-        ps->wait_ms = 2 * ps->wait_ms < RECONNECT_MAX_MS ? 2 * ps->wait_ms : RECONNECT_MAX_MS;
+        sleep_begin(ps);
     } else if (ps->listener != NULL) {
         nng_stream_listener_accept(ps->listener, ps->aio);
     } else {
-        nng_stream_dialer_dial(ps->dialer, ps->aio);
+        dial_begin(ps);
     }
 }
 
@@ -428,17 +496,6 @@ static struct pipes *pipes_new(const struct pipes_rules *rules, size_t slots_cou
     return ps;
 }
 
-static bool is_ipc(const char *address)
-{
-    return strncmp(address, "ipc://", 6) == 0;
-}
-
-/* NNG has streams of more kinds. */
-static int kind_check(const char *address)
-{
-    return is_ipc(address) || strncmp(address, "tcp://", 6) == 0 ? 0 : NNG_ENOTSUP;
-}
-
 static void start(struct pipes *ps, const char *address)
 {
     lock(ps);
@@ -469,6 +526,8 @@ void pipes_stop(struct pipes *ps)
         (void)pthread_cond_wait(&ps->slot_freed, &ps->lock);
     }
     unlock(ps);
+    lookup_free(ps->lookup);
+    ps->lookup = NULL;
     if (ps->dialer != NULL) { /* First: NNG 1.10 does not wait for a dial that was cancelled twice. */
         nng_stream_dialer_close(ps->dialer);
     }
@@ -482,18 +541,23 @@ void pipes_stop(struct pipes *ps)
         nng_stream_listener_free(ps->listener);
         ps->listener = NULL;
     }
-    if (ps->dialer != NULL) {
-        nng_stream_dialer_free(ps->dialer);
-        ps->dialer = NULL;
-    }
+    dialer_free(ps);
 }
 
 enum sg_err pipes_listen(const struct pipes_rules *rules, const char *address, struct pipes **out, char *why,
                          size_t why_size)
 {
+    struct net_address at;
+    char numeric[NET_ADDRESS_TEXT_SIZE];
+    *out = NULL;
+    if (!net_address_parse(address, &at)) {
+        return net_err(NNG_EADDRINVAL, "peer address", address, why, why_size);
+    }
+    if (listen_resolve(&at, why, why_size) != SG_OK) {
+        return SG_INVALID;
+    }
     struct pipes *ps = pipes_new(rules, SLOTS_MAX);
-    int rv = kind_check(address);
-    rv = rv != 0 ? rv : nng_stream_listener_alloc(&ps->listener, address);
+    int rv = nng_stream_listener_alloc(&ps->listener, at.is_local ? address : net_address_text(&at, numeric));
     if (rv == 0) { /* The mode by no umask: nobody else's. */
         rv = is_ipc(address) ? nng_stream_listener_set_int(ps->listener, NNG_OPT_IPC_PERMISSIONS, IPC_MODE)
                              : nng_stream_listener_set_bool(ps->listener, NNG_OPT_TCP_NODELAY, true);
@@ -517,11 +581,9 @@ enum sg_err pipes_dial(struct pipes *ps, const char *what, const char *address, 
 {
     CHECK(ps->listener == NULL);
     pipes_stop(ps);
-    int rv = kind_check(address);
-    rv = rv != 0 ? rv : nng_stream_dialer_alloc(&ps->dialer, address);
-    if (rv == 0 && !is_ipc(address)) {
-        rv = nng_stream_dialer_set_bool(ps->dialer, NNG_OPT_TCP_NODELAY, true);
-    }
+    int rv = net_address_parse(address, &ps->name) ? 0 : NNG_EADDRINVAL;
+    ps->is_named = rv == 0 && lookup_is_needed(&ps->name);
+    rv = rv != 0 || ps->is_named ? rv : dialer_make(ps, address);
     if (rv != 0) {
         return net_err(rv, what, address, why, why_size);
     }

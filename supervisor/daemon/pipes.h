@@ -28,17 +28,21 @@ struct pipes_rules {
     /* message is borrowed. false: the connection ends, and nothing more of it is read. */
     bool (*message)(void *impl, struct pipe *pipe, struct span message);
     void (*down)(void *impl, struct pipe *pipe); /* Once, and last, for each pipe that has greeted. */
+    /* A dialer's host name did not resolve; it tries again. Called under the module's lock. May be NULL. */
+    void (*unresolved)(void *impl, const char *why);
     void *impl;
 };
 
 /* Listens at "tcp://HOST:PORT" or "ipc:///PATH" (mode 0600). Of the connections that are not trusted the newest
- * PEER_STRANGERS_MAX stay. *out is set before the first callback. Errors: those of net_err(); *out is NULL then. */
+ * PEER_STRANGERS_MAX stay. *out is set before the first callback. Errors: those of net_err() and
+ * listen_resolve(); *out is NULL then. */
 MUST_USE enum sg_err pipes_listen(const struct pipes_rules *rules, const char *address, struct pipes **out,
                                   char *why, size_t why_size);
 /* A dialer that dials nobody yet. */
 struct pipes *pipes_dialer(const struct pipes_rules *rules);
 /* Ends the dialer's connection and waits for its callbacks. Then the dialer keeps a connection to this address, and
- * tries again within RECONNECT_MIN_MS, later within RECONNECT_MAX_MS. Errors: those of net_err(), with
+ * tries again within RECONNECT_MIN_MS, later within RECONNECT_MAX_MS. Each try resolves a host name again, and
+ * takes the next of its addresses. Errors: those of net_err(), with
  * `what` as the address's name. */
 MUST_USE enum sg_err pipes_dial(struct pipes *ps, const char *what, const char *address, char *why,
                                 size_t why_size);

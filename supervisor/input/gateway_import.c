@@ -299,9 +299,11 @@ static void put_node(struct bytes *out, const struct yaml_node *gateway)
     struct span address = text_of(gateway_get(gateway_get(gateway, "Inbound"), "HTTP"), "BindAddress");
     bool has_host = address.n > 0 && address.p[0] != ':';
     bytes_printf(out, "# Written by 'shardgate import achgateway': add it to the file of each node.\n");
-    bytes_printf(out, "http: %s%.*s\ncompat: achgateway\nachgateway:\n  shards:\n",
-                 has_host ? "" : "127.0.0.1", address.n > 0 ? (int)address.n : 5,
-                 address.n > 0 ? (const char *)address.p : ":8484");
+    struct bytes http = BYTES_NONE;
+    bytes_printf(&http, "%s", has_host ? "" : "127.0.0.1");
+    bytes_append_span(&http, address.n > 0 ? address : span_str(":8484"));
+    put(out, "http: ", span_bytes(&http), "\ncompat: achgateway\nachgateway:\n  shards:\n");
+    bytes_release(&http);
     for (size_t i = 0; i < shards->count; i++) {
         struct span name = text_of(shards->items[i], "Name");
         put(out, "    ", name, ": ");
@@ -322,7 +324,8 @@ enum sg_err gateway_import(const char *source, struct span text, struct gateway_
                            size_t why_size)
 {
     struct arena a = ARENA_INIT;
-    struct yaml_reader r = {.source = source, .arena = &a, .why = why, .why_size = why_size};
+    struct yaml_reader r = {
+        .source = source, .arena = &a, .why = why, .why_size = why_size, .takes_aliases = true};
     *out = (struct gateway_import){.keys = json_array()};
     const struct yaml_node *root = yaml_load(&r, text);
     const struct yaml_node *gateway = gateway_get(root, "ACHGateway");

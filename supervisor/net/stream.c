@@ -21,12 +21,9 @@ static struct loop *loop_of(const struct stream *s)
 
 /* --- The end -------------------------------------------------------------------------------- */
 
-void stream_callback_over(struct stream *s)
+static void on_closed(uv_handle_t *handle)
 {
-    s->callbacks_count--;
-    if (s->callbacks_count > 0) {
-        return;
-    }
+    struct stream *s = handle->data;
     if (s->rules != NULL) {
         s->rules->down(s, s->why);
     }
@@ -36,11 +33,6 @@ void stream_callback_over(struct stream *s)
     bytes_release(&s->raw);
     bytes_release(&s->writing);
     mem_free(s);
-}
-
-static void on_closed(uv_handle_t *handle)
-{
-    stream_callback_over(handle->data);
 }
 
 /* The bytes that are no whole message count for all streams together. */
@@ -81,10 +73,8 @@ void stream_close(struct stream *s, const char *why)
     (void)snprintf(s->why, sizeof s->why, "%s", why);
     loop_cancel(loop_of(s), &s->flush);
     loop_cancel(loop_of(s), &s->watch);
-    if (s->callbacks_count > 0) {
-        (void)uv_cancel((uv_req_t *)&s->resolve); /* Its callback comes in any case. */
-    }
-    s->callbacks_count++;
+    lookup_free(s->lookup); /* First, so that it posts nothing behind the next line. */
+    loop_cancel(loop_of(s), &s->dial);
     uv_close(&s->uv.handle, on_closed);
 }
 
@@ -474,7 +464,9 @@ static void watch_run(struct task *task)
         s->taken_ms = now_ms;
     }
     if (s->phase < UP && now_ms - s->began_ms >= patience(s, STREAM_GREET_MS)) {
-        stream_close(s, "it takes connections but does not answer");
+        stream_close(s, s->lookup != NULL      ? "the name server does not answer"
+                        : s->phase == DIALLING ? "connection timed out"
+                                               : "it takes connections but does not answer");
     } else if (s->is_strange && now_ms - s->began_ms >= patience(s, STREAM_GREET_MS)) {
         stream_close(s, "it does not say who it is");
     } else if (s->phase == UP && s->in.n > 0 && !s->is_paused &&
@@ -570,6 +562,11 @@ void *stream_owner(const struct stream *s)
 const char *stream_peer(const struct stream *s)
 {
     return s->peer;
+}
+
+bool stream_is_unresolved(const struct stream *s)
+{
+    return s->lookup != NULL;
 }
 
 bool stream_is_foreign(const struct stream *s)

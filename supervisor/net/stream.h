@@ -60,7 +60,7 @@ MUST_USE enum sg_err stream_address_check(const char *what, const char *address,
  * rules as above; owner is the caller's. The address must have passed stream_address_check(). */
 struct stream *stream_connect(struct uvloop *u, const char *address, unsigned try,
                               const struct stream_rules *rules, struct tls_identity *identity, void *owner);
-/* Listens; "*" as host is every address of the machine. accepted() gives each new stream its
+/* Listens where listen_resolve() says, and blocks while a name is resolved. accepted() gives each new stream its
  * owner before anything else is called for it; NULL: it is closed at once.
  *   SG_INVALID  malformed, or not an address of this machine
  *   SG_EXISTS   in use
@@ -78,6 +78,8 @@ void *stream_owner(const struct stream *s);
 /* Who the other side has proved to be: "user/alice", "node/n2" by its certificate, "uid/1000"
  * over a local socket, "" for anybody. From up() on. */
 const char *stream_peer(const struct stream *s);
+/* Return true if the stream ended because its host name did not resolve. Call it in down(). */
+bool stream_is_unresolved(const struct stream *s);
 /* Did it end because one side speaks TLS and the other in clear? Another try would, too. In down(). */
 bool stream_is_foreign(const struct stream *s);
 /* Under TLS somebody without a certificate is a stranger: his messages are short and he has

@@ -1,12 +1,14 @@
 #include "supervisor/net/stream_impl.h"
 
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "proto/base/check.h"
 #include "proto/base/mem.h"
+#include "supervisor/net/listen.h"
 
 #define IPC_MODE 0660 /* Of a socket in the file system, by no umask: the owner's group asks, too. */
 
@@ -22,6 +24,17 @@ struct stream_port {
 
 /* --- Connecting ------------------------------------------------------------------------------------ */
 
+/* A machine that vanishes resets no connection, and the kernel would retransmit to it for a quarter of an hour.
+ * Its name may lead to another machine long before that. */
+static void limit_retransmission(struct stream *s)
+{
+    const unsigned limit_ms = s->rules->patience_ms != 0 ? s->rules->patience_ms : STREAM_TAKE_MS;
+    uv_os_fd_t fd;
+    if (uv_fileno(&s->uv.handle, &fd) == 0) {
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof limit_ms);
+    }
+}
+
 static void on_connect(uv_connect_t *request, int status)
 {
     struct stream *s = request->data;
@@ -29,6 +42,7 @@ static void on_connect(uv_connect_t *request, int status)
     if (s->phase == CLOSING) {
         return; /* libuv ends it when the handle closes. */
     }
+    loop_cancel(uvloop_seam(s->u), &s->dial);
     if (status != 0) {
         stream_close_uv(s, "", status);
     } else {
@@ -37,63 +51,66 @@ static void on_connect(uv_connect_t *request, int status)
     }
 }
 
-/* One of a name's addresses, another one with each try. */
-static void dial(struct stream *s, const struct addrinfo *found)
+static void dial(struct stream *s, const struct net_address *numeric)
 {
-    const struct addrinfo *a = found;
-    unsigned count = 0;
-    for (const struct addrinfo *i = found; i != NULL; i = i->ai_next) {
-        count++;
+    struct addrinfo *to = lookup_numeric(numeric);
+    int rc = to == NULL ? UV_EAI_MEMORY : uv_tcp_connect(&s->connect, &s->uv.tcp, to->ai_addr, on_connect);
+    if (to != NULL) {
+        freeaddrinfo(to);
     }
-    for (unsigned i = 0; i < s->try % count; i++) {
-        a = a->ai_next;
-    }
-    int rc = uv_tcp_connect(&s->connect, &s->uv.tcp, a->ai_addr, on_connect);
     if (rc != 0) {
         stream_close_uv(s, "", rc);
     }
 }
 
-static void on_resolved(uv_getaddrinfo_t *request, int status, struct addrinfo *found)
+static void on_dial_timeout(struct task *task)
 {
-    struct stream *s = request->data;
-    uvloop_enter(s->u);
-    if (s->phase != CLOSING && status != 0) {
-        stream_close_uv(s, "the name: ", status);
-    } else if (s->phase != CLOSING) {
-        dial(s, found);
+    stream_close_uv(CONTAINER_OF(task, struct stream, dial), "", UV_ETIMEDOUT);
+}
+
+static void on_resolved(struct task *task)
+{
+    struct stream *s = CONTAINER_OF(task, struct stream, dial);
+    if (s->found.why[0] != '\0') {
+        stream_close(s, s->found.why);
+        return;
     }
-    uv_freeaddrinfo(found);
-    stream_callback_over(s);
+    lookup_free(s->lookup);
+    s->lookup = NULL;
+    s->dial.run = on_dial_timeout;
+    loop_after(uvloop_seam(s->u), &s->dial, s->found.connect_ms);
+    dial(s, &s->found.address);
+    if (s->phase != CLOSING) {
+        limit_retransmission(s);
+    }
+}
+
+/* On the lookup's thread. */
+static void on_lookup(void *impl, const struct lookup_result *result)
+{
+    struct stream *s = impl;
+    s->found = *result;
+    loop_post(uvloop_seam(s->u), &s->dial);
 }
 
 struct stream *stream_connect(struct uvloop *u, const char *address, unsigned try,
                               const struct stream_rules *rules, struct tls_identity *identity, void *owner)
 {
-    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
     struct net_address to;
     CHECK(net_address_parse(address, &to));
     struct stream *s = stream_new(u, to.is_local, rules, identity, false);
     s->owner = owner;
-    s->address = to;
-    s->try = try;
     s->connect.data = s;
     if (to.is_local) {
-        uv_pipe_connect(&s->connect, &s->uv.pipe, s->address.host, on_connect);
-        return s;
-    }
-    struct addrinfo *found = net_address_numeric(&to);
-    if (found != NULL) {
-        dial(s, found);
-        freeaddrinfo(found);
-        return s;
-    }
-    s->resolve.data = s;
-    s->callbacks_count++;
-    int rc = uv_getaddrinfo(uvloop_uv(u), &s->resolve, on_resolved, s->address.host, s->address.port, &hints);
-    if (rc != 0) {
-        s->callbacks_count--;
-        stream_close_uv(s, "the name: ", rc);
+        uv_pipe_connect(&s->connect, &s->uv.pipe, to.host, on_connect);
+    } else if (!lookup_is_needed(&to)) {
+        dial(s, &to);
+    } else {
+        s->dial.run = on_resolved;
+        s->lookup = lookup_start(&to, try, on_lookup, s);
+        if (s->lookup == NULL) {
+            stream_close(s, "no thread can be started to resolve the host name");
+        }
     }
     return s;
 }
@@ -123,11 +140,11 @@ static void on_connection(uv_stream_t *handle, int status)
 static int port_bind(struct stream_port *p, const struct net_address *at)
 {
     if (p->is_local) {
-        net_address_sweep(at);
+        listen_remove_stale(at);
         int rc = uv_pipe_bind(&p->uv.pipe, at->host);
         return rc != 0 || chmod(at->host, IPC_MODE) == 0 ? rc : -errno;
     }
-    struct addrinfo *found = net_address_numeric(at);
+    struct addrinfo *found = lookup_numeric(at);
     if (found == NULL) {
         return UV_EINVAL;
     }
@@ -160,6 +177,9 @@ enum sg_err stream_listen(struct uvloop *u, const char *address, const struct st
 {
     struct net_address at;
     bool is_good = net_address_parse(address, &at);
+    if (is_good && listen_resolve(&at, why, why_size) != SG_OK) {
+        return SG_INVALID;
+    }
     struct stream_port *p = mem_zalloc(1, sizeof *p);
     *p = (struct stream_port){
         .u = u, .rules = rules, .accepted = accepted, .impl = impl, .is_local = is_good && at.is_local};
@@ -187,7 +207,7 @@ enum sg_err stream_listen(struct uvloop *u, const char *address, const struct st
 enum sg_err stream_address_check(const char *what, const char *address, char *why, size_t why_size)
 {
     struct net_address a;
-    if (net_address_parse(address, &a) && strcmp(a.host, "*") != 0) {
+    if (net_address_parse(address, &a) && strcmp(a.host, NET_HOST_ANY) != 0) {
         return SG_OK;
     }
     (void)snprintf(why, why_size, "%s %s: write it as tcp://HOST:PORT or ipc:///PATH", what, address);

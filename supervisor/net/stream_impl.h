@@ -7,7 +7,7 @@
 #include <uv.h>
 
 #include "proto/base/loop.h"
-#include "supervisor/net/address.h"
+#include "supervisor/net/lookup.h"
 #include "supervisor/net/stream.h"
 #include "supervisor/net/uv_loop.h"
 
@@ -26,11 +26,10 @@ struct stream {
     struct uvloop *u;
     union uv_any uv;
     uv_connect_t connect;
-    uv_getaddrinfo_t resolve;
     uv_write_t write;
-    unsigned callbacks_count;   /* Of libuv, that still come and need this memory. */
-    struct net_address address; /* Of a client. */
-    unsigned try;
+    struct lookup *lookup; /* Until a client has resolved its host name. Freed when the stream closes. */
+    struct lookup_result found;
+    struct task dial; /* Posted when the lookup ends; then the timeout for connecting. */
     enum stream_phase phase;
     bool is_local, is_reading, is_paused, is_writing, is_strange;
     bool has_heard;       /* Something came. */
@@ -62,7 +61,5 @@ void stream_name(struct stream *s);
 void stream_begin(struct stream *s);
 /* stream_close() with what libuv says. */
 void stream_close_uv(struct stream *s, const char *what, int rc);
-/* One of callbacks_count has come. */
-void stream_callback_over(struct stream *s);
 
 #endif

@@ -35,6 +35,7 @@ import traceback
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BIN = os.environ.get("SHARDGATE_BIN_DIR", os.path.join(ROOT, "build", "test", "bin"))
 CARRIERS = os.environ.get("SHARDGATE_CARRIERS", "tcp,uv").split(",")  # Of the nodes in turn: NNG, libuv.
+HOST = os.environ.get("SHARDGATE_HOST", "127.0.0.1")  # Some tests run with a name here.
 FIRST_PORT = int(os.environ.get("SHARDGATE_FIRST_PORT", 20000))  # Tests that run beside others have another one.
 PORTS = range(FIRST_PORT, FIRST_PORT + 10000)
 LIMIT_S = 30
@@ -115,11 +116,11 @@ def _free_ports(count):
 class Node:
     """One shardgated. alive, stopped (SIGSTOP) or ended."""
 
-    def __init__(self, cluster, name, peer, client, carrier):
+    def __init__(self, cluster, name, peer, client, carrier, host=HOST):
         self.cluster = cluster
         self.name = name
-        self.peer = f"{carrier}://127.0.0.1:{peer}"
-        self.client = f"tcp://127.0.0.1:{client}"
+        self.peer = f"{carrier}://{host}:{peer}"
+        self.client = f"tcp://{host}:{client}"
         self.http = None  # "127.0.0.1:PORT"
         self.reached = self.peer  # Where the others find it: itself, or something in between.
         self.dir = os.path.join(cluster.dir, name)
@@ -219,17 +220,18 @@ class Node:
 
 
 class Cluster:
-    def __init__(self, count=3, name="test", settings=None, tls=False, http=False):
+    def __init__(self, count=3, name="test", settings=None, tls=False, http=False, hosts=None):
         """settings: more lines for every node's configuration, as a dict. tls: between nodes
         and for clients; certificates lie in DIR/pki, as 'shardgate init' makes them. http: each
-        node answers HTTP, too, at node.http."""
+        node answers HTTP, too, at node.http. hosts: of the nodes, as their files name them."""
+        hosts = hosts or [HOST] * count
         self.name = name
         self.dir = tempfile.mkdtemp(prefix="shardgate-")
         ports = _free_ports(3 * count)
-        self.nodes = [Node(self, f"n{i + 1}", ports[2 * i], ports[2 * i + 1], CARRIERS[i % len(CARRIERS)])
+        self.nodes = [Node(self, f"n{i + 1}", ports[2 * i], ports[2 * i + 1], CARRIERS[i % len(CARRIERS)], hosts[i])
                       for i in range(count)]
         for i, node in enumerate(self.nodes):
-            node.http = f"127.0.0.1:{ports[2 * count + i]}" if http else None
+            node.http = f"{hosts[i]}:{ports[2 * count + i]}" if http else None
         self.founders = list(self.nodes)
         self.settings = dict(settings or {})
         self.watched = []  # Things with a close().
@@ -237,7 +239,7 @@ class Cluster:
         self.env = {}  # Added to the CLI's environment.
         self.tls = tls
         if tls:
-            nodes = ",".join(f"{n.name}=127.0.0.1:{n.peer.rpartition(':')[2]}" for n in self.nodes)
+            nodes = ",".join(f"{n.name}={n.peer.partition('//')[2]}" for n in self.nodes)
             self.init("--cluster", name, "--nodes", nodes)
         for node in self.nodes:
             self.write_config(node)
@@ -256,10 +258,10 @@ class Cluster:
     def write_config(self, node, data_dir=None):
         lines = [f"cluster: {self.name}", f"node: {node.name}", f"data_dir: {data_dir or node.name}",
                  f"peer: {node.peer}", f"client: {node.client}", "nodes:"]
-        lines += [f"  {n.name}: {{peer: {n.reached}, client: {n.client}}}" for n in self.founders]
+        lines += [f'  {n.name}: {{peer: "{n.reached}", client: "{n.client}"}}' for n in self.founders]
         lines += [f"{key}: {value}" for key, value in self.settings.items()]
         if node.http:
-            lines.append(f"http: {node.http}")
+            lines.append(f'http: "{node.http}"')
         if self.tls:
             files = ", ".join(f"{key}: pki/nodes/{node.name}/{key}.pem" for key in ("cert", "key", "ca", "crl"))
             lines.append(f"tls: {{{files}}}")

@@ -14,9 +14,9 @@ VSFTPD = os.path.join(os.environ.get("SHARDGATE_CACHE", "/var/cache/shardgate"),
 
 class Vsftpd:
     """Its directory is the nodes' secrets_dir, too: who has "password" there may log in. is_clear: also without TLS, for
-    those who read along."""
+    those who read along. name: the host name in its certificate, in place of the address."""
 
-    def __init__(self, cluster, place="ftpd", address="127.0.0.1", is_clear=False):
+    def __init__(self, cluster, place="ftpd", address="127.0.0.1", is_clear=False, name=None):
         check(os.access(VSFTPD, os.X_OK), f"{VSFTPD} is not there: scripts/deps gets it")
         self.dir = os.path.join(cluster.dir, place)
         os.makedirs(self.dir, mode=0o700)
@@ -26,7 +26,7 @@ class Vsftpd:
         with open(self.path("password"), "w", encoding="ascii") as f:
             f.write("open for the bank\n")
         subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=test",
-                        "-addext", f"subjectAltName=IP:{address}", "-keyout", self.path("server.key"), "-out",
+                        "-addext", f"subjectAltName=DNS:{name}" if name else f"subjectAltName=IP:{address}", "-keyout", self.path("server.key"), "-out",
                         self.path("server.crt")], check=True, capture_output=True)
         for name in ("password", "server.key", "server.crt"):
             os.chmod(self.path(name), 0o600)

@@ -101,7 +101,7 @@ static void on_down(void *impl, struct pipe *pipe)
 static struct pipes_rules rules_of(struct end *e)
 {
     CHECK(pthread_mutex_init(&e->lock, NULL) == 0 && pthread_cond_init(&e->changed, NULL) == 0);
-    return (struct pipes_rules){SIZE_MAX_BYTES, on_up, on_message, on_down, e};
+    return (struct pipes_rules){SIZE_MAX_BYTES, on_up, on_message, on_down, NULL, e};
 }
 
 static void end_listen(struct end *e)

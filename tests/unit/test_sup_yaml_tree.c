@@ -104,7 +104,7 @@ static void refuses_what_is_too_large(void **state)
         text[i + 1] = '1';
     }
     assert_null(yaml_load(&r, span_of(text, CONFIG_SIZE_MAX_BYTES)));
-    assert_non_null(strstr(why, "too large"));
+    assert_non_null(strstr(why, "more than 400000 keys and values"));
     free(text);
     arena_release(&a);
 }

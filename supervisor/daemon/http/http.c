@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "proto/base/mem.h"
+#include "supervisor/base/address.h"
 #include "proto/token.h"
 #include "proto/traceparent.h"
 #include "supervisor/daemon/http/routes.h"
@@ -305,12 +306,18 @@ static void recognise(struct http_visit *v)
     }
 }
 
-/* An address in digits, or this machine by its usual name. */
-static bool is_plain_host(const char *host)
+/* Return true if a Host header is a numeric address, or a name that the node's file gives this node. */
+static bool is_own_host(const struct http *h, const char *host)
 {
+    const char *const addresses[] = {"tcp://localhost:1", h->options.address, h->options.advertised};
     size_t n = strcspn(host, ":");
-    return host[0] == '[' || strspn(host, "0123456789.") >= n ||
-           (n == 9 && strncasecmp(host, "localhost", n) == 0);
+    bool is_own = host[0] == '[' || strspn(host, "0123456789.") >= n;
+    for (size_t i = 0; i < sizeof addresses / sizeof addresses[0] && !is_own; i++) {
+        struct net_address a;
+        is_own = addresses[i] != NULL && net_address_parse(addresses[i], &a) && strlen(a.host) == n &&
+                 strncasecmp(host, a.host, n) == 0;
+    }
+    return is_own;
 }
 
 /* Pages have forms; a browser says of each from which site it comes. */
@@ -327,7 +334,7 @@ static bool is_strange_page(const struct http_visit *v)
     const char *host = http_header(v->x, "Host");
     const char *origin = strcmp(v->x->method, "GET") == 0 ? NULL : http_header(v->x, "Origin");
     return (origin != NULL && !is_own_form(v, origin, host)) ||
-           (!v->http->is_sealed && host != NULL && !is_plain_host(host));
+           (!v->http->is_sealed && host != NULL && !is_own_host(v->http, host));
 }
 
 /* What has a body says of which type it is, none that a form of a browser can have. Clients of achgateway say what they
@@ -453,11 +460,11 @@ static void on_over(void *impl, struct http_exchange *x)
 
 enum sg_err http_open(const struct http_options *options, struct http **out, char *why, size_t why_size)
 {
+    struct net_address at;
     struct http *h = mem_zalloc(1, sizeof *h);
     h->options = *options;
     h->is_sealed = options->tls != NULL;
-    h->is_private =
-        strncmp(options->address, "tcp://127.", 10) == 0 || strncmp(options->address, "tcp://[::1]", 11) == 0;
+    h->is_private = net_address_parse(options->address, &at) && net_host_is_loopback(at.host);
     h->tail = &h->head;
     h->drain.run = on_drain;
     h->u = uvloop_new("http");

@@ -24,6 +24,7 @@ struct tls_identity;
 
 struct http_options {
     const char *address;      /* "tcp://127.0.0.1:7480" */
+    const char *advertised;   /* Where the node's file says that clients find this node. May be NULL. */
     const char *cluster;      /* Whose certificates are let in. */
     const char *node;         /* Its name, for the log. */
     struct tls_identity *tls; /* NULL: in clear. */

@@ -13,7 +13,7 @@
 #include "proto/base/logger.h"
 #include "proto/base/loop.h"
 #include "proto/base/mem.h"
-#include "supervisor/net/address.h"
+#include "supervisor/net/listen.h"
 #include "supervisor/net/tls.h"
 #include "supervisor/net/uv_loop.h"
 
@@ -553,7 +553,7 @@ enum sg_err http_port_open(const struct http_port_options *options, struct http_
                            size_t why_size)
 {
     int fd = -1;
-    enum sg_err err = net_address_listen(options->address, &fd, why, why_size);
+    enum sg_err err = listen_tcp(options->address, &fd, why, why_size);
     if (err != SG_OK) {
         return err;
     }
