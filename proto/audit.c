@@ -55,9 +55,9 @@ static const struct wire_message command_message = {
 };
 
 /* Of rows: no level below LEVEL_AUDIT has any. */
-static const uint8_t row_last[] = {0, 0, 3};
-static const uint8_t state_last[] = {0, 0, 6};
-static const uint8_t process_last[] = {0, 0, 3};
+static const uint8_t row_last[] = {0, 0, 3, 3};
+static const uint8_t state_last[] = {0, 0, 6, 6};
+static const uint8_t process_last[] = {0, 0, 3, 3};
 
 static const struct wire_field row_fields[] = {
     {2, WIRE_FIXED, offsetof(struct audit_row, chain), DIGEST_SIZE, DIGEST_SIZE},

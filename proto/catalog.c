@@ -112,7 +112,7 @@ static const struct wire_field node_fields[] = {
     {15, WIRE_U64, NODE_AT(staged), 0, UINT64_MAX},
     {16, WIRE_BOOL, NODE_AT(is_standby), 0, 1},
 };
-static const uint8_t node_last[] = {0, 6, 16};
+static const uint8_t node_last[] = {0, 6, 16, 16};
 static bool node_is_valid(const void *in)
 {
     const struct node_settings *n = in;
@@ -143,7 +143,7 @@ static const struct wire_field defaults_fields[] = {
     {20, WIRE_ENUM, offsetof(struct defaults_settings, exported), EXPORT_UNSET, EXPORT_NONE},
     {21, WIRE_U32, offsetof(struct defaults_settings, template), 0, ABA_MAX},
 };
-static const uint8_t defaults_last[] = {0, 2, 21};
+static const uint8_t defaults_last[] = {0, 2, 21, 21};
 static const struct wire_message defaults_message = {
     &shardgate__v1__defaults_settings__descriptor,
     WIRE_TABLE(defaults_fields),

@@ -27,6 +27,10 @@
  *                         configuration; retired shards, test shards;
  *                         endpoints of a program that has the node inside; groups that sleep;
  *                         trace numbers that are kept
+ *   3      0.3.0          payments of level 1 are reversed as they were sent, are not left behind by
+ *                         the limit on micro-entry debits, and stay out of return rates
+ *
+ * Levels 1 and 2 are released: their rules never change.
  *
  * A new level: raise LEVEL_MAX (limits.h), give it its program in level_program(), a row
  * here, and ask `level >= N` wherever the two differ. The old side goes when
@@ -169,6 +173,15 @@
 
 /* One shard is restored from a backup while its cluster runs. */
 #define LEVEL_RESTORE 2u
+
+/* A payment that is made of another one repeats it as it was sent: level 1 wrote whole files in upper case. */
+#define LEVEL_AS_SENT 3u
+
+/* The limit on a debit with ACCTVERIFY applies when it is submitted, and not to those that were accepted before. */
+#define LEVEL_MICRO_ADMIT 3u
+
+/* A return counts for the rates only if its debit did. */
+#define LEVEL_RATES_SENT 3u
 
 /* The first program that speaks a level, "0.2.0"; NULL: not known to this one. */
 const char *level_program(uint32_t level);

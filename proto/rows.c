@@ -338,20 +338,20 @@ static bool draft_is_valid(const void *in)
 }
 
 /* The highest field that each level has. */
-static const uint8_t transfer_last[] = {0, 10, 64};
-static const uint8_t former_last[] = {0, 1, 6};
-static const uint8_t fold_last[] = {0, 4, 5};
-static const uint8_t window_last[] = {0, 19, 20};
-static const uint8_t file_last[] = {0, 16, 62};
-static const uint8_t counters_last[] = {0, 18, 93};
-static const uint8_t ledger_last[] = {0, 1, 12};
-static const uint8_t event_last[] = {0, 7, 8};
-static const uint8_t draft_last[] = {0, 1, 14};
-static const uint8_t attempt_last[] = {0, 7, 10};
-static const uint8_t promise_last[] = {0, 1, 10};
-static const uint8_t proposal_last[] = {0, 1, 10};
-static const uint8_t hold_last[] = {0, 1, 17};
-static const uint8_t encrypted_last[] = {0, 1, 7};
+static const uint8_t transfer_last[] = {0, 10, 64, 64};
+static const uint8_t former_last[] = {0, 1, 6, 6};
+static const uint8_t fold_last[] = {0, 4, 5, 5};
+static const uint8_t window_last[] = {0, 19, 20, 20};
+static const uint8_t file_last[] = {0, 16, 62, 62};
+static const uint8_t counters_last[] = {0, 18, 93, 93};
+static const uint8_t ledger_last[] = {0, 1, 12, 12};
+static const uint8_t event_last[] = {0, 7, 8, 8};
+static const uint8_t draft_last[] = {0, 1, 14, 14};
+static const uint8_t attempt_last[] = {0, 7, 10, 10};
+static const uint8_t promise_last[] = {0, 1, 10, 10};
+static const uint8_t proposal_last[] = {0, 1, 10, 10};
+static const uint8_t hold_last[] = {0, 1, 17, 17};
+static const uint8_t encrypted_last[] = {0, 1, 7, 7};
 CHECK_STATIC(sizeof(counters_last) == LEVEL_MAX + 1, "a number for each level");
 
 #define ROW_MESSAGE(name)                                                                               \

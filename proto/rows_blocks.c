@@ -16,7 +16,7 @@ static const struct wire_field block_fields[] = {
 };
 
 /* The highest field that each level has. */
-static const uint8_t block_last[] = {0, 1, 6};
+static const uint8_t block_last[] = {0, 1, 6, 6};
 
 static bool is_valid(const void *in)
 {

@@ -13,7 +13,7 @@ static const struct wire_field hook_fields[] = {
 };
 
 /* The highest field that each level has. */
-static const uint8_t hook_last[] = {0, 1, 10};
+static const uint8_t hook_last[] = {0, 1, 10, 10};
 
 static const struct wire_message hook_message = {
     .schema = &shardgate__v1__hook_row__descriptor,

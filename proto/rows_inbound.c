@@ -51,7 +51,7 @@ static const struct wire_field inbound_fields[] = {
 };
 
 /* The highest field that each level has. */
-static const uint8_t inbound_last[] = {0, 1, 45};
+static const uint8_t inbound_last[] = {0, 1, 45, 45};
 
 static const struct wire_message inbound_message = {
     .schema = &shardgate__v1__inbound_row__descriptor,

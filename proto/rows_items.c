@@ -75,7 +75,7 @@ static const struct wire_field item_fields[] = {
 };
 
 /* The highest field that each level has. */
-static const uint8_t item_last[] = {0, 1, 21};
+static const uint8_t item_last[] = {0, 1, 21, 21};
 
 static const struct wire_message row_message = {
     .schema = &shardgate__v1__item_row__descriptor,

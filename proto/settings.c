@@ -88,7 +88,7 @@ static const struct wire_field endpoint_fields[] = {
     {29, WIRE_ONE, ENDPOINT_AT(gpg), 0, 1, &gpg_settings_message, ENDPOINT_AT(gpg.keys)},
     {30, WIRE_SPAN, ENDPOINT_AT(temp_suffix), 0, TEMP_SUFFIX_SIZE_MAX},
 };
-static const uint8_t endpoint_last[] = {0, 9, 30};
+static const uint8_t endpoint_last[] = {0, 9, 30, 30};
 CHECK_STATIC(sizeof(endpoint_last) == LEVEL_MAX + 1, "a number for each level");
 
 static bool totals_are_valid(const struct endpoint_settings *s)

@@ -95,7 +95,7 @@ static const struct wire_field fields[] = {
     {40, WIRE_U64, AT(dishonors), 0, UINT64_MAX},
     {41, WIRE_U32, AT(trace_sequence), 0, TRACE_SEQUENCE_MAX},
 };
-static const uint8_t last[] = {0, 21, 41};
+static const uint8_t last[] = {0, 21, 41, 41};
 CHECK_STATIC(sizeof(last) == LEVEL_MAX + 1, "a number for each level");
 
 static const struct wire_field people_fields[] = {

@@ -33,7 +33,8 @@ MUST_USE enum sg_err lmdb_kv_open(const struct lmdb_options *options, struct kv 
 
 /* A store of one thread that need not outlive its process, in the file that fd has open: an empty one, or one that was such a
  * store before. The file needs no name. Nothing is flushed and nothing locked, so no read transaction may be open while one
- * writes. fd is borrowed until the store is closed. SG_IO: why. */
+ * writes. Under a limit on address space it holds at most half of that.
+ * fd is borrowed until the store is closed. SG_IO: why. */
 MUST_USE enum sg_err lmdb_kv_open_scratch(int fd, struct kv *out, char *why, size_t why_size);
 
 /* Writes the store in dir anew without the pages that nothing uses any more, which no transaction gives back to the disk. Whatever

@@ -5,6 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -290,7 +291,10 @@ enum sg_err lmdb_kv_open_scratch(int fd, struct kv *out, char *why_text, size_t 
     char path[32];
     struct stat st = {.st_ino = 0};
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    const struct lmdb_options options = {.dir = path, .name = "scratch"};
+    struct rlimit limit;
+    bool is_limited = getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur / 2 < STORE_MAP_SIZE_BYTES;
+    const struct lmdb_options options = {
+        .dir = path, .name = "scratch", .map_size_bytes = is_limited ? limit.rlim_cur / 2 >> 20 << 20 : 0};
     struct lmdb_store *s = store_new(&options);
     int rc = fstat(fd, &st) == 0 ? mdb_env_create(&s->env) : errno;
     rc = rc != 0 ? rc : open_env(s, &options, MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC);

@@ -73,11 +73,14 @@ endforeach()
 set(client_objects $<TARGET_OBJECTS:supervisor_client> $<TARGET_OBJECTS:supervisor_client_base>
     $<TARGET_OBJECTS:supervisor_net>)
 
+# Programs linked against 0.2.0 ask for this name, and every later library is compatible with them.
+set(soversion 0.2)
+
 add_library(shardgate_client SHARED ${client_objects})
 set_target_properties(shardgate_client PROPERTIES
     OUTPUT_NAME shardgate LINKER_LANGUAGE C EXPORT_NAME client
     LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib
-    VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}
+    VERSION ${PROJECT_VERSION} SOVERSION ${soversion}
     LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/client/shardgate.map)
 target_link_libraries(shardgate_client PRIVATE shardgate_base proto PkgConfig::LIBUV PkgConfig::GNUTLS Threads::Threads)
 target_link_options(shardgate_client PRIVATE

@@ -20,7 +20,7 @@ add_library(shardgate_node SHARED ${node_objects} ${raft_object})
 set_target_properties(shardgate_node PROPERTIES
     OUTPUT_NAME shardgate-node LINKER_LANGUAGE C EXPORT_NAME node
     LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/lib
-    VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}
+    VERSION ${PROJECT_VERSION} SOVERSION ${soversion}
     LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/client/shardgate.map)
 target_link_libraries(shardgate_node PRIVATE shardgate_base supervisor)
 target_link_options(shardgate_node PRIVATE

@@ -21,23 +21,6 @@ struct sha256 sha256_of(struct span data)
     return out;
 }
 
-struct sha256 sha256_of_lines(struct span text)
-{
-    crypto_hash_sha256_state state;
-    struct sha256 out;
-    (void)crypto_hash_sha256_init(&state);
-    while (text.n > 0) {
-        const uint8_t *end = memchr(text.p, '\n', text.n);
-        size_t n = end == NULL ? text.n : (size_t)(end - text.p);
-        size_t taken = end == NULL ? n : n + 1;
-        n -= n > 0 && text.p[n - 1] == '\r' ? 1 : 0;
-        (void)crypto_hash_sha256_update(&state, text.p, n);
-        text = span_of(text.p + taken, text.n - taken);
-    }
-    (void)crypto_hash_sha256_final(&state, out.b);
-    return out;
-}
-
 #define WORDS \
     ((size_t)8) /* Of the state; then how many bits there were, then those that are no whole block yet. */
 #define BLOCK_BYTES 64

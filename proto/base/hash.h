@@ -29,8 +29,6 @@ static inline bool digest_is_none(const struct digest *d)
 
 void hash_init(void);
 struct sha256 sha256_of(struct span data);
-/* Of a text's lines one after the other, without their ends (LF, CRLF, or none behind the last). */
-struct sha256 sha256_of_lines(struct span text);
 /* SHA-256 of what comes in parts, as it stands between two of them: a value that can be stored, and is the
  * same on every machine. */
 #define SHA256_PART_SIZE 104

@@ -150,6 +150,7 @@
 #define BACKUPS_KEPT_MAX 10000
 #define BACKUP_LOOK_MS 60000ll        /* whether it is time is looked at so often. */
 #define PLAN_MAX_BYTES (64u << 20)    /* Of a recovery: some hundred bytes a group. */
+#define PLAN_VALUES_MAX 2000000       /* JSON values in it: a few dozen for each group. */
 #define PLAN_APPROVALS_MAX 16         /* Signatures under it, */
 #define SIGNER_CHAIN_MAX 8            /* and certificates of each: the signer's, and those up to the CA. */
 #define STORE_TRUSTED_MS 30000        /* After a look at all pages that found them whole. */
@@ -248,9 +249,11 @@
 #define HTTP_LEAVE_MS 1000                 /* and when a node ends its last answers are waited for so long. */
 #define HTTP_HEAD_MAX_BYTES 32768          /* Of a request, with what libmicrohttpd keeps of it. */
 #define HTTP_BODY_MAX_BYTES (4u << 20)     /* Of one request. */
-#define HTTP_TRANSFERS_MAX 20000           /* In one: each takes much more than its text. */
-#define HTTP_ARGS_MAX_BYTES 16384          /* Of one that has arguments only. */
-#define HTTP_HELD_MAX_BYTES (64u << 20)    /* Bodies and answers of all callers of a node. */
+#define HTTP_DISCARD_MAX_BYTES \
+    (64u << 20)                   /* Of a refused body: then its connection is closed without an answer. */
+#define HTTP_TRANSFERS_MAX 20000  /* In one: each takes much more than its text. */
+#define HTTP_ARGS_MAX_BYTES 16384 /* Of one that has arguments only. */
+#define HTTP_HELD_MAX_BYTES (64u << 20) /* Bodies and answers of all callers of a node. */
 /* The page at /ui/. */
 #define UI_ROWS 100                        /* Of a list of routing numbers, on one page; */
 #define UI_SHARDS 25                       /* of these each is asked about where a page shows more of them, */
@@ -271,13 +274,21 @@
 #define METRICS_LAG_ENTRIES 10000 /* A replica that lacks more lags; docs/alerts/alerts.yaml has the same. */
 /* Of an answer: above it the rest of them have none. */
 #define METRICS_SIZE_MAX_BYTES (REPLY_SIZE_MAX_BYTES - (64u << 10))
-#define HTTP_PARTS_MAX 8                  /* Of a path, between slashes. */
-#define ACH_FINDINGS_MAX 1000             /* That the tool shows of one file. */
-#define TRIAL_COMMIT_COMMANDS 2048        /* Of `ach build`: their pages are in memory together. */
-#define DIFF_PART_BYTES (16u << 20)       /* Of two files, whose entries `ach diff` compares at once, */
-#define DIFF_PARTS_MAX 512                /* in so many parts at most. */
-#define COMMAND_WORDS_MAX 1024            /* On the command line of the tool: files, as shells name them. */
-#define INPUT_SIZE_MAX_BYTES (512u << 20) /* Of transfers given to the tool at once. */
+#define HTTP_PARTS_MAX 8                    /* Of a path, between slashes. */
+#define ACH_FINDINGS_MAX 1000               /* That the tool shows of one file. */
+#define TRIAL_COMMIT_COMMANDS 2048          /* Of `ach build`: their pages are in memory together. */
+#define DIFF_PART_BYTES (16u << 20)         /* Of two files, whose entries `ach diff` compares at once, */
+#define DIFF_PARTS_MAX 512                  /* in so many parts at most. */
+#define COMMAND_WORDS_MAX 1024              /* On the command line of the tool: files, as shells name them. */
+#define INPUT_SIZE_MAX_BYTES (2ull << 30)   /* Of a file that the CLI submits, or reads from a pipe. */
+#define INPUT_SMALL_BYTES (4u << 20)        /* It keeps a copy of up to this size in memory, */
+#define INPUT_MEMORY_MAX_BYTES (256u << 20) /* and of up to this size if it cannot create a scratch file. */
+#define SUBMIT_PART_TRANSFERS_MAX 20000     /* Payments that the CLI holds in memory at once, */
+#define SUBMIT_PART_SIZE_BYTES (8u << 20)   /* and the size of their texts at which it stops before that. */
+#define SUBMIT_REASONS_MAX 10000 /* Different reasons that it groups; later ones form new groups. */
+#define TRANSFER_JSON_SIZE_MAX_BYTES \
+    (4u << 20)                            /* Of one payment. The longest has under 1 MiB without blanks. */
+#define TRANSFER_JSON_VALUES_MAX 12000    /* In it: above its addenda, and all that fits in its metadata. */
 #define INTAKE_LOOK_MS 2000               /* A node looks into its intake directory this often. */
 #define INTAKE_SETTLE_S 30                /* A wrong file that was written since may not be complete yet. */
 #define INTAKE_REQUEST_MS 30000           /* Then it is tried again later. */
@@ -294,10 +305,11 @@
 #define LIST_ROWS_DEFAULT 1000
 #define LIST_ROWS_MAX 10000
 #define DIFFERENCES_SIZE_SOFT_BYTES \
-    (64u << 10)               /* That apply shows within objects; then it names them only. */
-#define ENDPOINTS_TOLD_MAX 8  /* That a node can't reach, in status. */
-#define ENDPOINT_ROWS_MAX 250 /* In one answer. */
-#define LIST_VISITS_MAX 10000 /* Records looked at for one answer; then it says where to go on. */
+    (64u << 10)                  /* That apply shows within objects; then it names them only. */
+#define ENDPOINTS_TOLD_MAX 8     /* That a node can't reach, in status. */
+#define ENDPOINT_ROWS_MAX 250    /* In one answer. */
+#define LIST_MEMBER_PAGES_MAX 32 /* Without a node, each page of a file's members reads the whole file. */
+#define LIST_VISITS_MAX 10000    /* Records looked at for one answer; then it says where to go on. */
 #define LOG_DUMP_SIZE_SOFT_BYTES (4u << 20) /* The same of log entries, which are shown as a line each. */
 #define LIST_SIZE_SOFT_BYTES \
     (128u << 10) /* Of records in one answer: it ends with the one that passes this. */
@@ -407,7 +419,7 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 
 /* --- Levels of formats (proto/level.h) -------------------------------------- */
 #define LEVEL_MIN 1u /* What this program speaks. */
-#define LEVEL_MAX 2u
+#define LEVEL_MAX 3u
 #define LEVEL_BUILT_MIN 1u /* The lowest level whose files this program builds; it keeps them all. */
 
 /* --- State --------------------------------------------------------------- */
@@ -445,7 +457,6 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define EXPIRE_ROWS 500                   /* so many rows go by one command at most, */
 #define EXPIRE_ROWS_USUAL 50              /* usually: each costs its commit two scattered pages, */
 #define EXPIRE_EVERY_MS 25                /* and so often, while there are more. */
-#define ARCHIVES_MAX 1000                 /* Exports in one directory. */
 #define EXPORT_FILES 1000       /* Of a routing number, that one archive has; with their payments. */
 #define EXPORT_ROWS 100000      /* The same of what came back. */
 #define KEPT_REMOVED_AT_ONCE 16 /* Files that a replica no longer keeps, by one job of the writer. */

@@ -34,7 +34,7 @@ configure_package_config_file(scripts/cmake/shardgateConfig.cmake.in
     ${CMAKE_BINARY_DIR}/shardgateConfig.cmake
     INSTALL_DESTINATION ${package_dir} PATH_VARS CMAKE_INSTALL_LIBDIR)
 write_basic_package_version_file(${CMAKE_BINARY_DIR}/shardgateConfigVersion.cmake
-    COMPATIBILITY SameMinorVersion)
+    COMPATIBILITY AnyNewerVersion)
 # Relative, so that the prefix can be chosen when installing.
 file(RELATIVE_PATH prefix_from_pkgconfig /prefix/${CMAKE_INSTALL_LIBDIR}/pkgconfig /prefix)
 configure_file(scripts/cmake/shardgate.pc.in ${CMAKE_BINARY_DIR}/shardgate.pc @ONLY)

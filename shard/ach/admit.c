@@ -2,6 +2,9 @@
 
 #include <stdio.h>
 
+#include "proto/level.h"
+#include "shard/ach/validate.h"
+
 /* Who has a list sends nothing beside it. */
 static bool is_allowed(uint32_t bits, unsigned one)
 {
@@ -32,6 +35,9 @@ enum sg_err ach_admit(const struct settings *s, const struct transfer *t, struct
         (void)snprintf(
             why, why_size,
             "trace_sequence: this routing number gives trace numbers anew (its key trace_numbers)");
+        return SG_INVALID;
+    }
+    if (s->level >= LEVEL_MICRO_ADMIT && ach_micro_debit_check(t, why, why_size) != SG_OK) {
         return SG_INVALID;
     }
     if (o == NULL || transfer_is_answer(t)) {

@@ -36,6 +36,16 @@ void check_tell(struct ach_check *c, enum ach_rule rule, unsigned column, const 
     check_tell_at(c, c->line, rule, column, text);
 }
 
+void check_tell_harmless(struct ach_check *c, enum ach_rule rule, unsigned column, const char *text)
+{
+    struct ach_finding finding = {
+        .line = c->line, .column = column, .rule = rule, .text = text, .is_harmless = true};
+    if (!c->is_cut) {
+        c->findings_count++;
+        c->found(c->impl, &finding);
+    }
+}
+
 bool check_digits(const uint8_t *p, size_t size, uint64_t *out)
 {
     *out = 0;
@@ -68,8 +78,9 @@ void check_characters(struct ach_check *c, enum ach_record_kind kind, const uint
     }
     for (size_t i = 0; i < ACH_FIELDS_COUNT; i++) {
         const struct ach_field *f = &ach_fields[i];
-        /* The settlement date is the operator's: it stands in what a bank sends back. */
-        for (unsigned k = 0; f->record == kind && i != ACH_BH_SETTLEMENT && k < f->size; k++) {
+        /* The settlement date is the operator's: it stands in what a bank sends back. The creation time is optional. */
+        bool is_skipped = i == ACH_BH_SETTLEMENT || (i == ACH_FH_TIME && IS(record, FH_TIME, "    "));
+        for (unsigned k = 0; f->record == kind && !is_skipped && k < f->size; k++) {
             if (!fits(f, record[f->start - 1 + k])) {
                 check_tell(c, ACH_RULE_CHARACTERS, f->start + k, "%s",
                            f->kind == ACH_NUMERIC ? "a field of digits holds something else"
@@ -136,7 +147,7 @@ static void file_control(struct ach_check *c, const uint8_t *r)
     }
     if (DIGITS(r, FC_BLOCKS, &n)) {
         differs(c, ACH_RULE_COUNT, COLUMN(FC_BLOCKS), "the block count", n,
-                (c->line + ACH_BLOCKING_FACTOR - 1) / ACH_BLOCKING_FACTOR);
+                (c->records_count + ACH_BLOCKING_FACTOR - 1) / ACH_BLOCKING_FACTOR);
     }
     if (DIGITS(r, FC_COUNT, &n)) {
         differs(c, ACH_RULE_COUNT, COLUMN(FC_COUNT), "the count of entries and addenda", n, c->total.records);
@@ -223,63 +234,92 @@ void ach_check_begin(struct ach_check *c, struct day as_of, ach_found found, voi
     verify_bounds_init(c->bounds);
 }
 
-/* Judges the first line that is not empty: what is of another kind altogether is told once, not line by line. */
-static void first_line(struct ach_check *c, struct span *line)
+/* Judge the first record. A file of another kind altogether gets one finding, not one for each line. */
+static void first_record(struct ach_check *c, struct span record)
 {
-    size_t mark = ach_mark_size(*line);
     bool is_plain = true;
-
-    if (mark > 0) {
-        check_tell(
-            c, ACH_RULE_CHARACTERS, 1,
-            "a byte order mark (BOM) stands before the first record, where banks want a 1: save the file "
-            "without it, as plain ASCII");
-        *line = span_of(line->p + mark, line->n - mark);
+    for (size_t i = 0; i < record.n; i++) {
+        is_plain = is_plain && record.p[i] >= ' ' && record.p[i] <= '~';
     }
-    for (size_t i = 0; i < line->n; i++) {
-        is_plain = is_plain && line->p[i] >= ' ' && line->p[i] <= '~';
-    }
-    c->is_begun = true;
-    bool is_base64 = line->n >= 4 && memcmp(line->p, "MTAx", 4) == 0; /* "101" */
-    c->is_other = is_base64 || ((line->n < 3 || memcmp(line->p, "101", 3) != 0) &&
-                                (line->n != ACH_RECORD_SIZE || !is_plain));
+    struct span start = span_of(record.p, record.n < 3 ? record.n : 3);
+    bool is_base64 = record.n >= 4 && memcmp(record.p, "MTAx", 4) == 0; /* "101" */
+    c->is_other = is_base64 || (!span_is(start, "101") && (record.n != ACH_RECORD_SIZE || !is_plain));
     if (c->is_other) {
         check_tell(
             c, ACH_RULE_ORDER, 1,
             "this is no NACHA file: one begins with a file header, 94 characters of ASCII of which the "
             "first are 101%s",
-            is_base64  ? " (this is base64: 'base64 -d' decodes it)"
-            : is_plain ? ""
-                       : " (it may be encrypted, compressed or saved as UTF-16)");
+            is_base64                        ? " (this is base64: 'base64 -d' decodes it)"
+            : span_is(start, "\xf1\xf0\xf1") ? " (this is EBCDIC: 'iconv -f IBM037 -t ASCII' converts it)"
+            : is_plain                       ? ""
+                                             : " (it may be encrypted, compressed or saved as UTF-16)");
     }
 }
 
-void ach_check_line(struct ach_check *c, struct span line)
+static void tell_deviations(struct ach_check *c, const struct ach_line *line)
+{
+    static const struct {
+        enum ach_deviation deviation;
+        enum ach_rule rule;
+        unsigned column;
+        const char *text;
+    } findings[] = {
+        {ACH_FORM_MARK, ACH_RULE_CHARACTERS, 1,
+         "a byte order mark (BOM) stands before the first record, where banks want a 1: save the file "
+         "without it, as plain ASCII"},
+        {ACH_FORM_TRANSMISSION, ACH_RULE_ORDER, 1,
+         "a transmission header precedes the file header: only some banks take one"},
+        {ACH_FORM_CR, ACH_RULE_LINE_END, ACH_RECORD_SIZE + 1,
+         "it ends with a carriage return alone: banks want LF or CRLF"},
+        {ACH_FORM_MIXED, ACH_RULE_LINE_END, ACH_RECORD_SIZE + 1,
+         "its line end is not that of the first line"},
+        {ACH_FORM_CTRL_Z, ACH_RULE_LENGTH, 0, "it ends with Ctrl-Z, the end-of-file character of DOS"},
+    };
+    for (size_t i = 0; i < sizeof findings / sizeof findings[0]; i++) {
+        if ((line->deviations & findings[i].deviation) != 0) {
+            check_tell_harmless(c, findings[i].rule, findings[i].column, findings[i].text);
+        }
+    }
+}
+
+static void tell_length(struct ach_check *c, const struct ach_line *line)
+{
+    char text[80];
+    (void)snprintf(text, sizeof text, "it has %" PRIu64 " characters, a record has %d", line->size,
+                   ACH_RECORD_SIZE);
+    if (line->record.n == 0 || line->record.n == ACH_RECORD_SIZE) {
+        check_tell_harmless(c, ACH_RULE_LENGTH, 0, text);
+    } else {
+        check_tell(c, ACH_RULE_LENGTH, 0, "%s", text);
+        c->is_cut = true;
+    }
+}
+
+static void line_look(struct ach_check *c, const struct ach_line *line)
 {
     uint8_t record[ACH_RECORD_SIZE];
-    bool is_crlf = line.n > 0 && line.p[line.n - 1] == '\r';
-    line.n -= is_crlf ? 1 : 0;
-    c->line++;
+    c->line = line->number;
     c->is_cut = false;
-    c->is_crlf = c->line == 1 ? is_crlf : c->is_crlf;
-    if (!c->is_begun && line.n > 0) {
-        first_line(c, &line);
+    if (c->is_other) {
+        return;
+    }
+    if (line->deviations != 0) {
+        tell_deviations(c, line);
+    }
+    if (line->record.n > 0 && c->records_count++ == 0) {
+        first_record(c, line->record);
     }
     if (c->is_other) {
         return;
     }
-    if (is_crlf != c->is_crlf) {
-        check_tell(c, ACH_RULE_LINE_END, ACH_RECORD_SIZE + 1, "its line end is not that of the first line");
+    if ((line->deviations & ACH_FORM_EMPTY) != 0 || (line->record.n > 0 && line->size != ACH_RECORD_SIZE)) {
+        tell_length(c, line);
     }
-    if (line.n != ACH_RECORD_SIZE) {
-        check_tell(c, ACH_RULE_LENGTH, 0, "it has %zu characters, a record has %d", line.n, ACH_RECORD_SIZE);
-        c->is_cut = true;
-    }
-    if (line.n == 0) {
+    if (line->record.n == 0) {
         return;
     }
     memset(record, ' ', sizeof record);
-    memcpy(record, line.p, line.n < sizeof record ? line.n : sizeof record);
+    memcpy(record, line->record.p, line->record.n < sizeof record ? line->record.n : sizeof record);
     if (c->place == ACH_BEHIND) {
         filler(c, record);
     } else {
@@ -287,19 +327,48 @@ void ach_check_line(struct ach_check *c, struct span line)
     }
 }
 
+bool ach_check_next(struct ach_check *c, struct span *data, bool is_last, struct ach_line *out)
+{
+    if (!ach_form_next(&c->form, data, is_last, out)) {
+        return false;
+    }
+    line_look(c, out);
+    return true;
+}
+
+static void look_at_all(struct ach_check *c, struct span data, bool is_last)
+{
+    struct ach_line line;
+    while (ach_form_next(&c->form, &data, is_last, &line)) {
+        line_look(c, &line);
+    }
+}
+
+void ach_check_feed(struct ach_check *c, struct span data)
+{
+    look_at_all(c, data, false);
+}
+
+void ach_check_line(struct ach_check *c, struct span line)
+{
+    look_at_all(c, line, false);
+    look_at_all(c, span_str("\n"), false);
+}
+
 void ach_check_end(struct ach_check *c)
 {
+    look_at_all(c, SPAN_NONE, true);
     c->is_cut = false;
     if (c->is_other) {
         return;
     }
     check_entry_end(c, 0);
-    if (c->line == 0) {
+    if (c->records_count == 0) {
         check_tell(c, ACH_RULE_ORDER, 0, "the file is empty");
     } else if (c->place != ACH_BEHIND) {
         check_tell(c, ACH_RULE_ORDER, 0, "the file ends without a file control: it may be cut off");
-    } else if (c->line % ACH_BLOCKING_FACTOR != 0) {
+    } else if (c->records_count % ACH_BLOCKING_FACTOR != 0) {
         check_tell(c, ACH_RULE_BLOCKING, 0, "the last block of ten records lacks %u lines of nines",
-                   (unsigned)(ACH_BLOCKING_FACTOR - c->line % ACH_BLOCKING_FACTOR));
+                   (unsigned)(ACH_BLOCKING_FACTOR - c->records_count % ACH_BLOCKING_FACTOR));
     }
 }

@@ -1,6 +1,6 @@
 /* Everything that is wrong in an ACH file of anybody's making, not the first fault alone.
  *
- * Fed line by line and in constant memory, so the size of a file is no matter. It
+ * Fed in pieces and in constant memory, so the size of a file is no matter. It
  * judges what operators and receiving banks do (Nacha Operating Rules, appendices 1 to 3;
  * for returns and changes, 4 and 5), forward files as well as what banks send back.
  * ach_verify() is the strict judge of this program's own files; ach_parse() the forgiving
@@ -14,7 +14,7 @@
 #include "proto/base/bytes.h"
 #include "proto/base/limits.h"
 #include "proto/base/units.h"
-#include "shard/ach/records.h"
+#include "shard/ach/form.h"
 
 /* name: what scripts may rely on. */
 #define ACH_RULES(X)                                  \
@@ -56,6 +56,7 @@ struct ach_finding {
     unsigned column; /* 1-based; 0: the whole line. */
     enum ach_rule rule;
     const char *text; /* One sentence without a name or account of anybody; valid during the call. */
+    bool is_harmless; /* It is about how the file was saved: the payments in it are certain all the same. */
 };
 typedef void (*ach_found)(void *impl, const struct ach_finding *finding);
 
@@ -72,8 +73,9 @@ struct ach_check {
     struct ach_bounds bounds[ACH_RECORD_KINDS];
     struct day as_of, creation;
     enum { ACH_BEFORE, ACH_IN_FILE, ACH_IN_BATCH, ACH_BEHIND } place;
-    bool is_begun, is_other; /* A line was seen; it was none of an ACH file: the rest says nothing. */
-    bool is_crlf;
+    bool is_other; /* The first record is not that of an ACH file, so the rest is not judged. */
+    struct ach_form form;
+    uint64_t records_count;
     bool is_cut;                     /* The line has not 94 characters: what its fields say is not judged. */
     uint8_t header[ACH_RECORD_SIZE]; /* Of the batch. */
     uint64_t header_line, batch_number;
@@ -96,16 +98,13 @@ struct ach_check {
     struct ach_check_sums total;
 };
 
-/* Before its first record a file may have what editors put there to say that it is UTF-8: so many
- * bytes, which belong to the first line. */
-static inline size_t ach_mark_size(struct span begin)
-{
-    return begin.n >= 3 && begin.p[0] == 0xef && begin.p[1] == 0xbb && begin.p[2] == 0xbf ? 3 : 0;
-}
-
 /* as_of: the day on which the file goes to the bank; DAY_NONE: that on which it was made. */
 void ach_check_begin(struct ach_check *c, struct day as_of, ach_found found, void *impl);
-/* The next line, without its '\n'. */
+/* Check the next line, as ach_form_next() takes it from *data. *out is set before its findings are told. */
+bool ach_check_next(struct ach_check *c, struct span *data, bool is_last, struct ach_line *out);
+/* Check the next piece of the file, which may begin and end anywhere. */
+void ach_check_feed(struct ach_check *c, struct span data);
+/* The same, followed by a line feed. */
 void ach_check_line(struct ach_check *c, struct span line);
 /* The file is over. */
 void ach_check_end(struct ach_check *c);

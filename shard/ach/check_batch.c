@@ -68,8 +68,12 @@ static void batch_names(struct ach_check *c, const uint8_t *r)
         check_tell(c, ACH_RULE_BATCH_HEADER, COLUMN(BH_DESCRIPTION), "the entry description of %.3s is %s",
                    c->class->code, only);
     } else if (verify_is_in_wrong_case(r + BH_DESCRIPTION_AT)) {
-        check_tell(c, ACH_RULE_BATCH_HEADER, COLUMN(BH_DESCRIPTION),
-                   "the entry description has a meaning of its own and must be in upper case");
+        const char *text = "the entry description has a meaning of its own and must be in upper case";
+        if (c->class != NULL && c->class->is_interpreted) { /* Its header is written anew. */
+            check_tell_harmless(c, ACH_RULE_BATCH_HEADER, COLUMN(BH_DESCRIPTION), text);
+        } else {
+            check_tell(c, ACH_RULE_BATCH_HEADER, COLUMN(BH_DESCRIPTION), "%s", text);
+        }
     }
 }
 

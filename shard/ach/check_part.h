@@ -12,6 +12,8 @@ void check_tell(struct ach_check *c, enum ach_rule rule, unsigned column, const 
     PRINTF_LIKE(4, 5);
 /* Of an earlier line. */
 void check_tell_at(struct ach_check *c, uint64_t line, enum ach_rule rule, unsigned column, const char *text);
+/* Tell of something that makes no payment uncertain (ach_finding.is_harmless). */
+void check_tell_harmless(struct ach_check *c, enum ach_rule rule, unsigned column, const char *text);
 
 /* false: not all are digits, which check_characters() has told. */
 bool check_digits(const uint8_t *p, size_t size, uint64_t *out);

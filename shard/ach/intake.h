@@ -1,12 +1,13 @@
 /* An ACH file of a company's making, as payments of the shard that it is addressed to.
  *
- * Taken as a whole or refused as a whole: whatever ach_check() finds in it is a reason, and so is
+ * Taken as a whole or refused as a whole: whatever ach_check() finds in it, unless it is harmless, is a reason, and so is
  * all that its payments could not say to the bank as the file does. Pure and without memory: the
  * same bytes under the same settings give the same payments under the same ids, so that a file
  * that comes again folds.
  *
  * Calling sequence: ach_intake_open(), which judges the file alone and says which shard it is for;
- * then, with that shard's settings, ach_intake_payments(). */
+ * then, with that shard's settings, ach_intake_payments(). For a file of any size, call
+ * ach_intake_judge() instead, and read the payments one by one with ach_payments_next(). */
 #ifndef SHARD_ACH_INTAKE_H
 #define SHARD_ACH_INTAKE_H
 
@@ -20,8 +21,8 @@
  * forgive is written anew or decided by ach_build(). Counts, totals and the order of records are not among them,
  * as a file that was cut off is known by these. */
 #define ACH_LENIENCIES(X)                                                                                  \
-    X(ACH_RULE_LENGTH)       /* Short lines are filled with blanks; empty ones at the end go. */           \
-    X(ACH_RULE_LINE_END)     /* They may differ. */                                                        \
+    X(ACH_RULE_LENGTH)       /* Lines of nines may be short. */                                            \
+    X(ACH_RULE_LINE_END)     /* Never refused; scripts may still name it. */                               \
     X(ACH_RULE_BLOCKING)     /* The last block may lack its lines of nines. */                             \
     X(ACH_RULE_BATCH_NUMBER) /* They need not ascend. */                                                   \
     X(ACH_RULE_EFFECTIVE) /* A day that is none, is no banking day or has passed: the next banking day. */ \
@@ -37,7 +38,7 @@ CHECK_STATIC(ACH_RULES_COUNT <= 32, "a set of rules is a uint32_t");
 /* "blocking,trace-number"; empty: none. SG_INVALID: one of them is no leniency, why names those that are. */
 MUST_USE enum sg_err ach_leniencies_parse(struct span text, ach_rule_set *out, char *why, size_t why_size);
 
-/* "ach-", immediate origin, "-", creation date, time and modifier; or the name that its sender has given it, and ".ach".
+/* "ach-", immediate origin, "-", creation date, time (0000 if there is none) and modifier; or the name that its sender has given it, and ".ach".
  * Payments have "-" and the place of their entry behind it. */
 #define ACH_INTAKE_ID_SIZE (ACH_INTAKE_NAME_SIZE_MAX + 5)
 /* May this be what the ids of a file's payments begin with? A payment that came otherwise may be called so, too. */
@@ -69,7 +70,8 @@ struct ach_intake {
     uint64_t findings_count;
 
     /* Its own. */
-    struct span file;
+    struct ach_content file;
+    bool keeps_traces;
     struct sha256 sha256;
     ach_rule_set forgiven;
     ach_rule_set used; /* Of these, what the file alone had need of. */
@@ -78,9 +80,9 @@ struct ach_intake {
     struct ach_check teller;
 };
 
-/* Judges the file alone, and tells all that is wrong and not forgiven. file: changed if it has no line
- * ends or short lines are forgiven; borrowed until the payments are no longer used. SG_INVALID: there were findings. */
-MUST_USE enum sg_err ach_intake_open(struct ach_intake *in, struct bytes *file, ach_rule_set forgiven,
+/* Judges the file alone, and tells all that is wrong and not forgiven. The file is borrowed
+ * until the last payment is read. SG_INVALID: there were findings. */
+MUST_USE enum sg_err ach_intake_open(struct ach_intake *in, struct ach_content file, ach_rule_set forgiven,
                                      ach_found found, void *impl);
 
 /* After ach_intake_open(): the file is known by this name, whatever its header says, and was handed in under this key. false:
@@ -95,5 +97,14 @@ struct span ach_intake_key(struct span metadata);
  * is of the records without line ends.
  * SG_INVALID: there were findings; in->transfers is undefined. */
 MUST_USE enum sg_err ach_intake_payments(struct ach_intake *in, const struct settings *s, struct arena *a);
+/* Judge the payments as ach_intake_payments() does, and keep none of them. */
+MUST_USE enum sg_err ach_intake_judge(struct ach_intake *in, const struct settings *s);
+
+/* Reads the payments of a file that ach_intake_judge() has accepted under the same settings. Both are borrowed. */
+struct ach_payments;
+struct ach_payments *ach_payments_new(struct ach_intake *in, const struct settings *s);
+void ach_payments_free(struct ach_payments *p);
+/* Read the next payment, whose texts lie in a, and the line of its entry. Return false after the last one. */
+bool ach_payments_next(struct ach_payments *p, struct arena *a, struct transfer *out, uint64_t *line);
 
 #endif

@@ -120,6 +120,32 @@ static enum sg_err check_apart(const struct shard_settings *s, char *why, size_t
     return SG_OK;
 }
 
+/* Return true if the date and the modifier, which make a name unique, stand before the first part whose length varies
+ * or behind the last one. */
+static bool has_fixed_day(const struct shard_settings *s, const struct ach_name *any)
+{
+    struct span t = s->file_name;
+    struct span ends[2] = {t, t};
+    for (size_t i = 0; i < t.n; i++) {
+        const uint8_t *end = t.p[i] == '{' ? memchr(t.p + i, '}', t.n - i) : NULL;
+        if (end != NULL && varies(span_of(t.p + i + 1, (size_t)(end - (t.p + i)) - 1))) {
+            ends[0].n = i < ends[0].n ? i : ends[0].n;
+            ends[1] = span_of(end + 1, t.n - (size_t)(end + 1 - t.p));
+        }
+    }
+    char out[ACH_NAME_SIZE];
+    char why[64];
+    struct rendering r = {.settings = s,
+                          .name = any,
+                          .why = why,
+                          .why_size = sizeof why,
+                          .key = "file_name",
+                          .out = out,
+                          .size_max = FILE_NAME_SIZE_MAX};
+    return template_put(&r, ends[0]) == SG_OK && template_put(&r, ends[1]) == SG_OK && r.has_date &&
+           r.has_modifier;
+}
+
 enum sg_err name_judge(const struct shard_settings *s, char *why, size_t why_size)
 {
     char out[ACH_NAME_SIZE];
@@ -128,14 +154,15 @@ enum sg_err name_judge(const struct shard_settings *s, char *why, size_t why_siz
     enum sg_err err = name_render(s, &any, out, why, why_size);
     for (const char *c = out; err == SG_OK && *c != '\0'; c++) {
         bool is_plain = (*c >= 'A' && *c <= 'Z') || (*c >= 'a' && *c <= 'z') || (*c >= '0' && *c <= '9') ||
-                        *c == '-' || *c == '_' || *c == '.';
+                        strchr("-_.+#@()=,~", *c) != NULL;
         if (!is_plain) {
-            (void)snprintf(why, why_size, "file_name: %s: a name has letters, digits, '-', '_' and '.' alone",
+            (void)snprintf(why, why_size,
+                           "file_name: %s: a name may have only letters, digits and - _ . + # @ ( ) = , ~",
                            out);
             err = SG_INVALID;
         }
     }
-    return err == SG_OK ? check_apart(s, why, why_size) : err;
+    return err == SG_OK && !has_fixed_day(s, &any) ? check_apart(s, why, why_size) : err;
 }
 
 /* --- Of one shard, by two templates ------------------------------------------------------------------------- */

@@ -40,9 +40,9 @@ struct ach_name {
 MUST_USE enum sg_err name_check(const struct settings *s, char *why, size_t why_size);
 
 /* Is it a template as people may bring one in? One that name_check() takes, and beyond that: its names have letters,
- * digits, '-', '_' and '.' alone, and no two of the shard are ever alike. That is certain when a name
+ * digits and - _ . + # @ ( ) = , ~ alone, and no two of the shard are ever alike. That is certain when a name
  * can be taken apart again: behind a part whose length varies stands a character that is never in it, or no other
- * such part. What is in force already is not judged by this. SG_INVALID: why. */
+ * such part; or when date and modifier stand at fixed places. What is in force already is not judged by this. SG_INVALID: why. */
 MUST_USE enum sg_err name_judge(const struct shard_settings *s, char *why, size_t why_size);
 
 /* The name as a C string in out. Fails only where name_check() fails or n holds

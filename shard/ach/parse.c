@@ -341,36 +341,24 @@ static enum sg_err take_record(struct parser *p)
     return fail(p, "an unknown record");
 }
 
-/* How many batches, entries and addenda there are at most: records by the first
- * character of their lines. */
+/* Count the records by their first character: there are no more batches, entries and addenda than that. */
 static void count_records(struct span file, size_t counts[256])
 {
-    const uint8_t *end = file.p + file.n;
-    for (const uint8_t *at = file.p; at != NULL && at < end;) {
-        counts[*at]++;
-        at = memchr(at, '\n', (size_t)(end - at));
-        at += at != NULL ? 1 : 0;
+    struct ach_form form = {.lines_count = 0};
+    struct ach_line line;
+    while (ach_form_next(&form, &file, true, &line)) {
+        counts[line.record.n > 0 ? line.record.p[0] : 0]++;
     }
 }
 
-/* The same with a line end behind each record, if it has none, and not in base64. */
-static struct span as_lines(struct span file, struct arena *a)
+static struct span without_base64(struct span file, struct arena *a)
 {
     struct bytes decoded = BYTES_NONE;
     if (file.n > 0 && file.p[0] == 'M' && base64_decode(file, &decoded) == SG_OK) { /* "101", encoded. */
         file = arena_dup(a, span_bytes(&decoded));
     }
     bytes_release(&decoded);
-    if (file.n == 0 || file.n % ACH_RECORD_SIZE != 0 || memchr(file.p, '\n', file.n) != NULL) {
-        return file;
-    }
-    size_t count = file.n / ACH_RECORD_SIZE;
-    uint8_t *lines = arena_array(a, count, ACH_RECORD_SIZE + 1);
-    for (size_t i = 0; i < count; i++) {
-        memcpy(lines + i * (ACH_RECORD_SIZE + 1), file.p + i * ACH_RECORD_SIZE, ACH_RECORD_SIZE);
-        lines[i * (ACH_RECORD_SIZE + 1) + ACH_RECORD_SIZE] = '\n';
-    }
-    return span_of(lines, count * (ACH_RECORD_SIZE + 1));
+    return file;
 }
 
 static enum sg_err parse(struct span file, bool only_batches, struct arena *a, struct ach_parsed *out,
@@ -380,12 +368,12 @@ static enum sg_err parse(struct span file, bool only_batches, struct arena *a, s
         .arena = a, .out = out, .only_batches = only_batches, .why = why, .why_size = why_size};
     size_t counts[256] = {0};
     *out = (struct ach_parsed){0};
-    file = as_lines(file, a);
+    file = without_base64(file, a);
     count_records(file, counts);
     out->batches = arena_array(a, counts['5'] + 1, sizeof *out->batches);
     p.entries = arena_array(a, counts[only_batches ? '5' : '6'] + 1, sizeof *p.entries);
     p.addenda = only_batches ? NULL : arena_array(a, counts['7'] + 1, sizeof *p.addenda);
-    ach_reader_init(&p.reader, file);
+    ach_reader_init(&p.reader, (struct ach_content){.all = file});
     for (;;) {
         enum sg_err err = ach_reader_next(&p.reader, &p.record, why, why_size);
         if (err == SG_NOTFOUND) {
@@ -415,8 +403,6 @@ enum sg_err ach_parse_batches(struct span file, struct arena *a, struct ach_pars
 
 /* The parser of whole files, with room for one batch and one entry: each takes the place of the one before. */
 struct ach_walk {
-    struct span (*more)(void *impl);
-    void *impl;
     struct parser parser;
     bool has_record; /* Read, and not taken yet: it has ended the entry before it. */
     struct ach_parsed file;
@@ -426,15 +412,13 @@ struct ach_walk {
     struct ach_parsed_addenda addenda[TRANSFER_ADDENDA_MAX];
 };
 
-struct ach_walk *ach_walk_new(struct span (*more)(void *impl), void *impl)
+struct ach_walk *ach_walk_new(struct ach_content source)
 {
     struct ach_walk *w = mem_zalloc(1, sizeof *w);
-    w->more = more;
-    w->impl = impl;
     w->file.batches = &w->batch;
     w->of_file = w->of_batch = w->of_entry = ARENA_INIT;
     w->parser = (struct parser){.out = &w->file, .entries = &w->entry, .addenda = w->addenda};
-    ach_reader_init(&w->parser.reader, SPAN_NONE);
+    ach_reader_init(&w->parser.reader, source);
     return w;
 }
 
@@ -449,21 +433,6 @@ void ach_walk_free(struct ach_walk *w)
 const struct ach_parsed *ach_walk_file(const struct ach_walk *w)
 {
     return &w->file;
-}
-
-/* Behind the file control the reader looks at all that it has, and says that the file is over: that counts only when no
- * more comes. */
-static enum sg_err walk_read(struct ach_walk *w)
-{
-    struct parser *p = &w->parser;
-    for (;;) {
-        p->reader.rest = p->reader.rest.n > 0 ? p->reader.rest : w->more(w->impl);
-        bool is_end = p->reader.rest.n == 0;
-        enum sg_err err = ach_reader_next(&p->reader, &p->record, p->why, p->why_size);
-        if (err != SG_NOTFOUND || is_end) {
-            return err;
-        }
-    }
 }
 
 static enum sg_err walk_take(struct ach_walk *w)
@@ -490,7 +459,7 @@ enum sg_err ach_walk_next(struct ach_walk *w, const struct ach_parsed_batch **ba
     p->why_size = why_size;
     *batch = &w->batch;
     for (;;) {
-        enum sg_err err = w->has_record ? SG_OK : walk_read(w);
+        enum sg_err err = w->has_record ? SG_OK : ach_reader_next(&p->reader, &p->record, why, why_size);
         w->has_record = err == SG_OK && has_entry && p->record.text[0] != '7';
         if (w->has_record) {
             *entry = &w->entry;

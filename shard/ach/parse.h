@@ -1,18 +1,15 @@
 /* Reading ACH files, ours and those of banks (returns, changes).
  *
- * Forgiving where banks slip: CRLF or LF, lines shorter than 94 characters,
- * missing filler, blank lines at the end, no line end on the last record,
- * addenda whose trace differs from the entry's, lower case. Not forgiving about
- * structure: an unknown record, a field of digits with something else in it, a
- * line that is too long (if by a blank only), filler in the place of the file
- * control or a batch that does not end is an error, never a guess.
+ * Takes every form that form.h reads. It also forgives short lines, missing filler, lower case, and addenda whose
+ * trace number differs from the entry's. It never guesses at structure: an unknown record, a letter in a numeric field,
+ * text behind column 94, filler in the place of the file control, or a batch that does not end is an error.
  * Controls are read, not judged: ach_verify() does that. */
 #ifndef SHARD_ACH_PARSE_H
 #define SHARD_ACH_PARSE_H
 
 #include "proto/base/arena.h"
 #include "proto/base/units.h"
-#include "shard/ach/records.h"
+#include "shard/ach/form.h"
 
 /* One record of a file. */
 struct ach_record {
@@ -24,21 +21,17 @@ struct ach_record {
 /* Reads records one after the other; no memory of its own. The layout of an
  * entry follows the batch header before it. */
 struct ach_reader {
+    struct ach_content source;
     struct span rest;
+    struct ach_form form;
     size_t line;
     bool in_ctx, in_passed; /* The batch's class has entries, or addenda, of their own. */
-    bool done;
+    bool is_begun, done;
     uint8_t text[ACH_RECORD_SIZE];
 };
 
-/* Some banks and programs write records one after the other, without line ends: judged by how the file
- * begins, of which 95 characters are enough. */
-bool ach_has_lines(struct span begin);
-/* The reader wants them: gives a file without line ends its own, and leaves any other as it is. */
-void ach_make_lines(struct bytes *file);
-
-/* file is borrowed until the last call of ach_reader_next(). */
-void ach_reader_init(struct ach_reader *r, struct span file);
+/* The source is borrowed until the last call of ach_reader_next(). */
+void ach_reader_init(struct ach_reader *r, struct ach_content source);
 
 /* SG_OK: out is the next record. SG_NOTFOUND: the file is over (the file control
  * was read; filler and blank lines behind it are passed over). SG_INVALID: why
@@ -120,9 +113,8 @@ MUST_USE enum sg_err ach_parse_batches(struct span file, struct arena *a, struct
 /* Judges as ach_parse() does, and keeps in memory one entry with its addenda. */
 struct ach_walk;
 
-/* more() gives the next whole lines of the file, or one record without a line end; nothing: the file is over. What it
- * gives is valid until it is called again. Lines are not in base64. */
-struct ach_walk *ach_walk_new(struct span (*more)(void *impl), void *impl);
+/* The source is borrowed for the life of the walk. It must not be in base64. */
+struct ach_walk *ach_walk_new(struct ach_content source);
 void ach_walk_free(struct ach_walk *w);
 
 /* SG_OK: *entry is the next one, of *batch; or *entry is NULL, and *batch has ended: its counts and controls stand in it

@@ -4,45 +4,21 @@
 #include <stdio.h>
 #include <string.h>
 
-bool ach_has_lines(struct span begin)
+void ach_reader_init(struct ach_reader *r, struct ach_content source)
 {
-    return begin.n <= ACH_RECORD_SIZE || memchr(begin.p, '\n', begin.n) != NULL;
+    *r = (struct ach_reader){.source = source, .rest = source.all};
 }
 
-void ach_make_lines(struct bytes *file)
+/* Find the next line that holds a record. Return false at the end of the file. */
+static bool take_line(struct ach_reader *r, struct span *record)
 {
-    struct bytes lines = BYTES_NONE;
-    if (ach_has_lines(span_bytes(file))) {
-        return;
+    struct ach_line line = {.record = SPAN_NONE};
+    while (line.record.n == 0 && ach_form_next(&r->form, &r->rest, true, &line)) {
+        r->line = line.number;
+        ach_content_pass(&r->source, line.number, r->rest);
     }
-    for (size_t at = 0; at < file->n; at += ACH_RECORD_SIZE) {
-        size_t rest = file->n - at;
-        bytes_append(&lines, file->p + at, rest < ACH_RECORD_SIZE ? rest : ACH_RECORD_SIZE);
-        bytes_append(&lines, "\n", 1);
-    }
-    bytes_release(file);
-    *file = lines;
-}
-
-void ach_reader_init(struct ach_reader *r, struct span file)
-{
-    *r = (struct ach_reader){.rest = file};
-}
-
-/* The next line without its end (LF, CRLF, or the end of the file). False: there
- * is none. */
-static bool take_line(struct ach_reader *r, struct span *line)
-{
-    if (r->rest.n == 0) {
-        return false;
-    }
-    const uint8_t *end = memchr(r->rest.p, '\n', r->rest.n);
-    size_t n = end != NULL ? (size_t)(end - r->rest.p) : r->rest.n;
-    size_t taken = end != NULL ? n + 1 : n;
-    *line = span_of(r->rest.p, n > 0 && r->rest.p[n - 1] == '\r' ? n - 1 : n);
-    r->rest = span_of(r->rest.p + taken, r->rest.n - taken);
-    r->line++;
-    return true;
+    *record = line.record;
+    return line.record.n > 0;
 }
 
 static bool is_all(struct span s, uint8_t c)
@@ -63,33 +39,14 @@ static enum sg_err fail(const struct ach_reader *r, size_t column, char *why, si
     return SG_INVALID;
 }
 
-/* Is any of them less than a blank? Eight at a time. */
-static bool has_control(const uint8_t *p, size_t n)
-{
-    const uint64_t each = UINT64_C(0x0101010101010101);
-    uint64_t found = 0;
-    size_t i = 0;
-    for (; i + 8 <= n; i += 8) {
-        uint64_t x;
-        memcpy(&x, p + i, 8);
-        found |= (x - each * ' ') & ~x;
-    }
-    for (; i < n; i++) {
-        found |= p[i] < ' ' ? each * 0x80 : 0;
-    }
-    return (found & each * 0x80) != 0;
-}
-
-/* The line, blank filled, becomes the reader's text. A blank too many is refused as
- * any other character: what made it may have shifted a field. NULL, or what is
- * wrong with it, and where. */
+/* Copy the line, filled with blanks, into the reader's text. Return NULL, or what is wrong with it and where. */
 static const char *fill(struct ach_reader *r, struct span line, size_t *column)
 {
     *column = ACH_RECORD_SIZE + 1;
     if (line.n > ACH_RECORD_SIZE) {
         return "more than 94 characters";
     }
-    if (has_control(line.p, line.n)) {
+    if (ach_has_control(line)) {
         for (*column = 1; line.p[*column - 1] >= ' ';) {
             (*column)++;
         }
@@ -144,7 +101,7 @@ static enum sg_err finish(struct ach_reader *r, char *why, size_t why_size)
 {
     struct span line;
     while (take_line(r, &line)) {
-        if (!is_all(line, '9') && !is_all(line, ' ')) {
+        if (!is_all(line, '9')) {
             return fail(r, 1, why, why_size, "something stands behind the file control");
         }
         if (line.n > ACH_RECORD_SIZE) {
@@ -169,7 +126,7 @@ enum sg_err ach_reader_next(struct ach_reader *r, struct ach_record *out, char *
     if (fault != NULL) {
         return fail(r, column, why, why_size, fault);
     }
-    if (line.n > 0 && is_all(line, '9')) {
+    if (is_all(line, '9')) {
         return fail(r, 1, why, why_size, "filler, where the file control must come first");
     }
     enum ach_record_kind kind = kind_of(r);
@@ -177,13 +134,14 @@ enum sg_err ach_reader_next(struct ach_reader *r, struct ach_record *out, char *
         return fail(r, r->text[0] == '7' ? AD_CODE_AT + 1 : 1, why, why_size,
                     "an unknown record or addenda type");
     }
-    if ((kind == ACH_FILE_HEADER) != (r->line == 1)) {
+    if ((kind == ACH_FILE_HEADER) == r->is_begun) {
         return fail(r, 1, why, why_size, "a file begins with its header, and has one");
     }
     if (kind == ACH_BATCH_HEADER) {
         r->in_ctx = is_ctx(r->text);
         r->in_passed = sec_parse_passed(span_of(r->text + BH_SEC_AT, BH_SEC_SIZE)) != SEC_NONE;
     }
+    r->is_begun = true;
     r->done = kind == ACH_FILE_CONTROL;
     *out = (struct ach_record){.kind = kind, .line = r->line, .text = r->text};
     return SG_OK;

@@ -5,6 +5,12 @@
 #include "proto/base/bytes.h"
 #include "proto/base/err.h"
 
+/* Return an ASCII letter in upper case, and any other byte as it is. */
+static inline uint8_t text_upper(uint8_t c)
+{
+    return c >= 'a' && c <= 'z' ? (uint8_t)(c - 'a' + 'A') : c;
+}
+
 /* Is s, written in upper case, this text? */
 bool text_is_upper(struct span s, const char *upper);
 /* Only blanks and zeros, or empty: as good as nothing in a mandatory field. */

@@ -109,9 +109,15 @@ static enum sg_err entry_check(uint32_t level, const struct transfer *t, char *w
         t->amount.n > MICRO_ENTRY_MAX_CENTS) {
         return text_fail(why, why_size, "amount: a credit with ACCTVERIFY (micro-entry) is under one dollar");
     }
-    /* Nacha's rule for micro-entries: debits come to no more than the credits. */
-    if (level >= LEVEL_MICRO_DEBIT && text_is_upper(t->entry_description, "ACCTVERIFY") &&
-        t->side == SIDE_DEBIT && t->amount.n > (int64_t)MICRO_CREDITS * MICRO_ENTRY_MAX_CENTS) {
+    return level >= LEVEL_MICRO_DEBIT && level < LEVEL_MICRO_ADMIT ? ach_micro_debit_check(t, why, why_size)
+                                                                   : SG_OK;
+}
+
+/* Nacha's rule for micro-entries: debits come to no more than the credits. */
+enum sg_err ach_micro_debit_check(const struct transfer *t, char *why, size_t why_size)
+{
+    if (text_is_upper(t->entry_description, "ACCTVERIFY") && t->side == SIDE_DEBIT &&
+        t->amount.n > (int64_t)MICRO_CREDITS * MICRO_ENTRY_MAX_CENTS) {
         return text_fail(why, why_size,
                          "amount: a debit with ACCTVERIFY takes back micro-entry credits, two of under one "
                          "dollar each: at most 198 cents");

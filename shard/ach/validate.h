@@ -31,5 +31,7 @@ unsigned ach_transaction_code(const struct transfer *t);
 /* The shard's ODFI as eight digits: settings' odfi, by default the first eight
  * digits of the routing number. */
 void ach_odfi(const struct shard_settings *s, char out[9]);
+/* Return SG_INVALID, with a sentence in why, for a debit with ACCTVERIFY that is over its limit. */
+MUST_USE enum sg_err ach_micro_debit_check(const struct transfer *t, char *why, size_t why_size);
 
 #endif

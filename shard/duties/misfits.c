@@ -125,9 +125,7 @@ static void diagnose(const struct file_try *failed, const struct ach_entry *entr
                               .has_holidays = plain.calendar.federal_reserve,
                               .misfit = out};
         ach_check_begin(&check, DAY_NONE, on_finding, &d);
-        for (size_t at = 0; at + ACH_RECORD_SIZE < file.n; at += ACH_RECORD_SIZE + 1) {
-            ach_check_line(&check, span_of(file.p + at, ACH_RECORD_SIZE));
-        }
+        ach_check_feed(&check, span_bytes(&file));
         ach_check_end(&check);
     }
     if (out->rule.n == 0) {

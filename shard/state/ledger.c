@@ -148,28 +148,8 @@ enum sg_err state_ledger_at(struct rows *r, int64_t time_ms, struct ledger_row *
     return err;
 }
 
-enum sg_err state_ledger_since(struct rows *r, int64_t *time_ms)
-{
-    struct ledger_row first;
-    enum sg_err err = state_ledger_at(r, 0, &first);
-    *time_ms = 0;
-    if (err == SG_OK && first.accepted.count > 0) {
-        *time_ms = first.index == 0 ? INT64_MAX : (int64_t)first.quarter * QUARTER_MS;
-    }
-    return err;
-}
-
-/* --- Counting anew ---------------------------------------------------------------------------- */
-
-static void money_add(struct money *m, uint64_t count, struct cents debit, struct cents credit)
-{
-    /* Wrong rows may say anything; the sum is then as wrong, and differs. */
-    m->count += count;
-    m->debit.n = (int64_t)((uint64_t)m->debit.n + (uint64_t)debit.n);
-    m->credit.n = (int64_t)((uint64_t)m->credit.n + (uint64_t)credit.n);
-}
-
-static enum sg_err last_event(struct rows *r, uint64_t *index)
+/* Without events, *index and *time_ms are 0. */
+static enum sg_err last_event(struct rows *r, uint64_t *index, int64_t *time_ms)
 {
     struct store_walk walk;
     struct span value;
@@ -184,7 +164,35 @@ static enum sg_err last_event(struct rows *r, uint64_t *index)
     store_walk_release(&walk);
     arena_release(&a);
     *index = event.index;
+    *time_ms = event.time_ms;
     return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+enum sg_err state_ledger_since(struct rows *r, int64_t *time_ms)
+{
+    struct ledger_row first;
+    uint64_t index;
+    enum sg_err err = state_ledger_at(r, 0, &first);
+    *time_ms = 0;
+    if (err != SG_OK || first.accepted.count == 0) {
+        return err;
+    }
+    *time_ms = (int64_t)first.quarter * QUARTER_MS;
+    if (first.index == 0) { /* No quarter has a row yet. Nothing has moved since the last event. */
+        err = last_event(r, &index, time_ms);
+        *time_ms += 1;
+    }
+    return err;
+}
+
+/* --- Counting anew ---------------------------------------------------------------------------- */
+
+static void money_add(struct money *m, uint64_t count, struct cents debit, struct cents credit)
+{
+    /* Wrong rows may say anything; the sum is then as wrong, and differs. */
+    m->count += count;
+    m->debit.n = (int64_t)((uint64_t)m->debit.n + (uint64_t)debit.n);
+    m->credit.n = (int64_t)((uint64_t)m->credit.n + (uint64_t)credit.n);
 }
 
 static void note_removed(struct ledger_count *c, const struct counters_row *now)
@@ -233,7 +241,8 @@ enum sg_err state_ledger_count_begin(struct rows *r, struct ledger_count *c)
     if (err != SG_OK || is_going) {
         return err == SG_OK ? SG_BUSY : err;
     }
-    err = last_event(r, &c->last_index);
+    int64_t last_ms;
+    err = last_event(r, &c->last_index, &last_ms);
     /* All of them were removed after their retention: nobody could tell a hold of before from a later one. */
     return err == SG_OK && c->last_index == 0 && counters.held.count > 0 ? SG_BUSY : err;
 }

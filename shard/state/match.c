@@ -150,7 +150,9 @@ static enum sg_err returned(struct matching *m, const struct command_item *i, ui
     row->returned_index = a->index;
     counters_return(&a->counters, t->side, t->amount);
     money_count(&m->file.returned, t->side, t->amount);
-    rates_returned(a, &m->rates, t, i->reason);
+    if (a->command->level < LEVEL_RATES_SENT || m->file.level >= LEVEL_RATES) {
+        rates_returned(a, &m->rates, t, i->reason);
+    }
     m->has_changed = true;
     const struct event_field fields[] = {event_span("code", i->reason),
                                          event_text("reason", ach_reason_text(i->reason)),

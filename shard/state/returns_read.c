@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "shard/ach/inbound.h"
+#include "shard/ach/text.h"
 #include "shard/state/answer.h"
 #include "shard/state/inbound.h"
 #include "shard/state/match.h"
@@ -116,7 +117,7 @@ static enum sg_err find_member(struct tracer *t, uint64_t file, uint64_t place, 
 
 /* --- One item ---------------------------------------------------------------------------------------- */
 
-/* As the file has it: without the blanks that people type. */
+/* Ignores blanks, which people type, and case: files of level 1 were sent in upper case. */
 static bool is_same_account(struct span ours, struct span theirs)
 {
     size_t at = 0;
@@ -124,7 +125,7 @@ static bool is_same_account(struct span ours, struct span theirs)
         while (at < ours.n && ours.p[at] == ' ') {
             at++;
         }
-        if (theirs.p[i] != ' ' && (at == ours.n || ours.p[at++] != theirs.p[i])) {
+        if (theirs.p[i] != ' ' && (at == ours.n || text_upper(ours.p[at++]) != text_upper(theirs.p[i]))) {
             return false;
         }
     }

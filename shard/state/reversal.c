@@ -7,6 +7,7 @@
 #include "shard/ach/calendar.h"
 #include "shard/ach/inbound.h"
 #include "shard/ach/reason.h"
+#include "shard/ach/text.h"
 #include "shard/state/returns.h"
 
 /* What a reversal, and a retry, has of its original. */
@@ -206,6 +207,35 @@ static enum sg_err take_correction(struct rows *r, const struct transfer_row *ro
     return err;
 }
 
+static struct span upper_copy(struct arena *a, struct span text)
+{
+    uint8_t *copy = arena_array(a, text.n, 1);
+    for (size_t i = 0; i < text.n; i++) {
+        copy[i] = text_upper(text.p[i]);
+    }
+    return span_of(copy, text.n);
+}
+
+/* Make the original's texts what the bank has of them. */
+static enum sg_err as_sent(struct rows *r, const struct transfer_row *row, struct transfer *original,
+                           struct arena *a)
+{
+    struct counters_row counters;
+    struct file_row file;
+    enum sg_err err = store_get_counters(r, &counters);
+    if (err != SG_OK || state_level(&counters) < LEVEL_AS_SENT || row->file == 0) {
+        return err;
+    }
+    err = store_get_file(r, row->file, a, &file);
+    if (err == SG_OK && file.level < LEVEL_WRITTEN && !FAULT_BUG("reversed-as-submitted")) {
+        original->account = upper_copy(a, original->account);
+        original->name = upper_copy(a, original->name);
+        original->individual_id = upper_copy(a, original->individual_id);
+        original->discretionary = upper_copy(a, original->discretionary);
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
 enum sg_err state_reversal_fill(struct rows *r, struct transfer *t, struct arena *a, char *why,
                                 size_t why_size)
 {
@@ -227,6 +257,12 @@ enum sg_err state_reversal_fill(struct rows *r, struct transfer *t, struct arena
     if (err != SG_OK) {
         return err;
     }
+    struct span submitted = original.account;
+    err = as_sent(r, &row, &original, a);
+    if (err != SG_OK) {
+        return err;
+    }
+    original.account = span_eq(t->account, submitted) ? submitted : original.account;
     if (is_correction(t)) {
         err = take_correction(r, &row, &original, a, why, why_size);
         if (err == SG_OK && t->amount.n == 0 && row.returned == 0) {
@@ -258,6 +294,14 @@ enum sg_err state_reversal_fill(struct rows *r, struct transfer *t, struct arena
 }
 
 /* --- By every replica ---------------------------------------------------------------------- */
+
+/* The account of a payment of level 1 has two spellings: as it was submitted, and as it was sent. */
+static void accept_spelling(const struct transfer *t, struct transfer *original)
+{
+    if (text_cmp_written(t->account, original->account, true) == 0) {
+        original->account = t->account;
+    }
+}
 
 /* Has the bank got it? Before, there are better ways to stop it. */
 static const char *way_fault(const struct transfer *t, const struct transfer_row *row,
@@ -488,6 +532,9 @@ enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct rev
         return err;
     }
     const char *fault = way_fault(t, row, &file);
+    if (a->command->level >= LEVEL_AS_SENT && file.level < LEVEL_WRITTEN) {
+        accept_spelling(t, &original);
+    }
     if (fault == NULL) {
         *why = content_fault(t, &original, a->arena);
     }

@@ -412,7 +412,7 @@ MUST_USE enum sg_err state_proposals(struct rows *r, struct arena *a, struct pro
  * with index 0. */
 MUST_USE enum sg_err state_ledger_at(struct rows *r, int64_t time_ms, struct ledger_row *out);
 /* Since when that is known; 0: since the first payment. Later where a program of a lower level
- * accepted payments that it did not note. INT64_MAX: from now on. */
+ * accepted payments that it did not note. */
 MUST_USE enum sg_err state_ledger_since(struct rows *r, int64_t *time_ms);
 
 /* The money counted anew, from the rows of all transfers and files, against the counters.

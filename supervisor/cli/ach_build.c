@@ -96,11 +96,9 @@ static enum cli_exit fail_trial(const struct building *b, enum sg_err err, const
 {
     progress_end();
     if (!b->is_open) {
-        return cli_fail(b->cli, CLI_FAILED,
-                        "the scratch store, which maps 64 GiB of address space ('ulimit -v'): %s",
-                        b->why_closed);
+        return cli_fail(b->cli, CLI_FAILED, "the scratch store cannot be opened: %s", b->why_closed);
     }
-    return err == SG_IO ? scratch_fail(b->cli, "the payments can't be stored")
+    return err == SG_IO ? scratch_fail(b->cli, "the payments do not fit in it, or in half of 'ulimit -v'")
                         : cli_fail(b->cli, CLI_FAILED, "%s", why);
 }
 

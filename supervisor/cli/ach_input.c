@@ -1,11 +1,9 @@
-#define _GNU_SOURCE /* memrchr() */
 #include "supervisor/cli/ach_input.h"
 
 #include <inttypes.h>
 #include <string.h>
 
 #include "proto/base/hash.h"
-#include "shard/ach/check.h"
 #include "shard/ach/reason.h"
 #include "supervisor/cli/progress.h"
 #include "supervisor/cli/verbs.h"
@@ -42,22 +40,12 @@ static enum cli_exit decode(struct ach_input *f)
     return status;
 }
 
-/* A piece without any line end is no record, and the walk says so. */
-static struct span more(void *impl)
+static void passed(void *impl, size_t offset_bytes)
 {
     struct ach_input *f = impl;
-    size_t most = f->has_lines ? PIECE_BYTES : ACH_RECORD_SIZE;
-    size_t rest = f->input.all.n - f->at;
-    if (rest == 0) {
-        return SPAN_NONE;
-    }
-    struct span piece = span_of(f->input.all.p + f->at, rest < most ? rest : most);
-    const uint8_t *end = f->has_lines && piece.n < rest ? memrchr(piece.p, '\n', piece.n) : NULL;
-    piece.n = end != NULL ? (size_t)(end + 1 - piece.p) : piece.n;
-    input_passed(&f->input, f->at);
-    f->at += piece.n;
-    progress_add(piece.n);
-    return piece;
+    input_passed(&f->input, offset_bytes);
+    progress_add(offset_bytes - f->at);
+    f->at = offset_bytes;
 }
 
 void ach_input_rewind(struct ach_input *f)
@@ -65,8 +53,8 @@ void ach_input_rewind(struct ach_input *f)
     if (f->walk != NULL) {
         ach_walk_free(f->walk);
     }
-    f->walk = ach_walk_new(more, f);
-    f->at = ach_mark_size(f->input.all); /* 'ach check' tells of it. */
+    f->walk = ach_walk_new((struct ach_content){f->input.all, passed, f});
+    f->at = 0;
 }
 
 enum cli_exit ach_input_open(const struct cli *c, const char *path, struct ach_input *out)
@@ -78,11 +66,6 @@ enum cli_exit ach_input_open(const struct cli *c, const char *path, struct ach_i
         status = decode(out);
     }
     ach_input_rewind(out);
-    /* A line end behind the last record alone makes no lines. */
-    size_t front = all->n > PIECE_BYTES + 2               ? PIECE_BYTES
-                   : all->n > (size_t)2 * ACH_RECORD_SIZE ? all->n - 2
-                                                          : all->n;
-    out->has_lines = ach_has_lines(span_of(all->p, front));
     return status;
 }
 

@@ -10,15 +10,14 @@
 struct ach_input {
     const struct cli *cli;
     struct input input;
-    bool has_lines;
-    size_t at; /* Bytes that the walk was given; they count as progress. */
+    size_t at; /* Bytes that the walk has read; they count as progress. */
     struct ach_walk *walk;
     /* What was read last, as ach_walk_next() gives it. */
     const struct ach_parsed_batch *batch;
     const struct ach_parsed_entry *entry;
 };
 
-/* With or without line ends, or in base64. Not done: why was said. Close it in either case. */
+/* In any form that shard/ach/form.h reads, or in base64. Not done: why was said. Close it in either case. */
 enum cli_exit ach_input_open(const struct cli *c, const char *path, struct ach_input *out);
 void ach_input_close(struct ach_input *f);
 /* From its beginning once more. */

@@ -294,10 +294,18 @@ void cli_begin_time(struct cli *c)
         monitor_now_ms() + (c->args.timeout_ms != 0 ? c->args.timeout_ms : (uint64_t)REQUEST_TIMEOUT_MS);
 }
 
+void cli_renew_time(struct cli *c)
+{
+    if (c->args.timeout_ms == 0) {
+        cli_begin_time(c);
+    }
+}
+
 uint32_t cli_left_ms(const struct cli *c)
 {
+    uint64_t deadline_ms = c->deadline_ms;
     uint64_t now = monitor_now_ms();
-    return now < c->deadline_ms ? (uint32_t)(c->deadline_ms - now) : 0;
+    return now < deadline_ms ? (uint32_t)(deadline_ms - now) : 0;
 }
 
 enum sg_err cli_ask_in(struct cli *c, const struct request *r, struct arena *a, struct reply *out)

@@ -34,10 +34,10 @@ struct cli {
     struct client *client;       /* NULL before the first question, and offline. */
     struct client_config config; /* Of the cluster that is meant; empty: none is configured. */
     struct client_access access;
-    char token[TOKEN_TEXT_SIZE]; /* Of access; wiped at the end. */
-    struct arena arena;          /* Requests and replies. */
-    bool is_continued;           /* The table under way has its heads already. */
-    uint64_t deadline_ms;        /* Of the command, by the monotonic clock: --timeout. */
+    char token[TOKEN_TEXT_SIZE];  /* Of access; wiped at the end. */
+    struct arena arena;           /* Requests and replies. */
+    bool is_continued;            /* The table under way has its heads already. */
+    _Atomic uint64_t deadline_ms; /* Of the command, by the monotonic clock: --timeout. */
 };
 
 enum cli_exit cli_main(int argc, char **argv);
@@ -80,6 +80,8 @@ MUST_USE enum sg_err cli_connect(struct cli *c, struct reply *out);
 uint32_t cli_left_ms(const struct cli *c);
 /* The command's time begins now: for one that goes on without end (--follow). */
 void cli_begin_time(struct cli *c);
+/* A long command has made progress. Without --timeout, the default time starts again. Any thread. */
+void cli_renew_time(struct cli *c);
 /* Ask a node or the data directory. r->timeout_ms, 0 or more than what is left of the
  * command's time, becomes that. A read without an answer is SG_UNAVAILABLE. Returns out->err; out lives in c->arena.
  * Offline, SG_CORRUPT may come with a document of what could be read. */

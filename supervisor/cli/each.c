@@ -186,8 +186,27 @@ static void ask_node(void *impl, size_t i)
         answer->document =
             json_loadb(reply.json.n == 0 ? "" : (const char *)reply.json.p, reply.json.n, 0, NULL);
     }
+    const char *by = json_string_value(json_object_get(answer->document, "answered_by"));
+    by = by != NULL ? by : json_string_value(json_object_get(answer->document, "node"));
+    if (answer->is_shared && (by == NULL || strcmp(by, answer->name) != 0)) {
+        json_decref(answer->document);
+        answer->document = NULL;
+    }
     client_free(client);
     arena_release(&arena);
+}
+
+static bool is_shared(const json_t *nodes, const json_t *node)
+{
+    size_t i;
+    json_t *row;
+    json_array_foreach(nodes, i, row)
+    {
+        if (row != node && json_equal(json_object_get(row, "client"), json_object_get(node, "client"))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 size_t nodes_ask(struct cli *c, const json_t *nodes, const char *except, const struct request *r,
@@ -207,8 +226,10 @@ size_t nodes_ask(struct cli *c, const json_t *nodes, const char *except, const s
         bool has_come = state == NULL || strcmp(state, "joins") != 0;
         if (has_come && name != NULL && address != NULL && strcmp(name, except) != 0 && count < NODES_MAX) {
             uint32_t wait_ms = r->timeout_ms != 0 ? r->timeout_ms : NODE_ANSWER_MS;
-            out[count++] = (struct node_answer){
-                .name = name, .address = address, .wait_ms = is_down ? NODE_DOWN_ANSWER_MS : wait_ms};
+            out[count++] = (struct node_answer){.name = name,
+                                                .address = address,
+                                                .is_shared = is_shared(nodes, row),
+                                                .wait_ms = is_down ? NODE_DOWN_ANSWER_MS : wait_ms};
         }
     }
     cli_each(c, count, NODES_MAX, ask_node, &a);

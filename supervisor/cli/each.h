@@ -28,6 +28,7 @@ enum cli_exit questions_fail(const struct cli *c, const struct question *questio
 /* Another node's own answer to a question. */
 struct node_answer {
     const char *name, *address;
+    bool is_shared; /* Other nodes have the same address, so an answer counts only if it names this one. */
     uint32_t wait_ms;
     json_t *document; /* NULL: none in time. */
 };

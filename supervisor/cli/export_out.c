@@ -59,7 +59,7 @@ struct export_out *export_out_new(const char *dir, char *why, size_t why_size)
         n--;
     }
     o->dir = arena_printf(&o->arena, "%.*s", (int)n, dir);
-    o->work = arena_printf(&o->arena, "%s.part", o->dir);
+    o->work = arena_printf(&o->arena, "%s" EXPORT_UNFINISHED, o->dir);
     bool is_there = stat(dir, &st) == 0;
     if (is_there || mkdir(o->work, 0700) != 0) {
         bool is_left = !is_there && errno == EEXIST;
@@ -158,18 +158,24 @@ void export_out_file(struct export_out *o, const char *path, struct span data)
     end(o, p);
 }
 
-static bool is_as_written(const struct export_out *o, const struct part *p)
+bool export_hash_file(FILE *f, struct sha256 *out)
 {
     uint8_t piece[64 << 10];
-    char full[PATH_SIZE];
     struct sha256_part hash = sha256_begin();
-    FILE *f = fopen(full_path(o, p->path, full), "re");
-    size_t n = 0;
-    while (f != NULL && (n = fread(piece, 1, sizeof piece, f)) > 0) {
+    for (size_t n = sizeof piece; n == sizeof piece;) {
+        n = fread(piece, 1, sizeof piece, f);
         sha256_add(&hash, span_of(piece, n));
     }
-    struct sha256 found = sha256_end(&hash);
-    bool is_read = f != NULL && ferror(f) == 0;
+    *out = sha256_end(&hash);
+    return ferror(f) == 0;
+}
+
+static bool is_as_written(const struct export_out *o, const struct part *p)
+{
+    char full[PATH_SIZE];
+    struct sha256 found;
+    FILE *f = fopen(full_path(o, p->path, full), "re");
+    bool is_read = f != NULL && export_hash_file(f, &found);
     if (f != NULL) {
         (void)fclose(f);
     }

@@ -20,6 +20,10 @@
 
 #define EXPORT_SUMS "SHA256SUMS"
 #define EXPORT_ABOUT "about.json"
+#define EXPORT_UNFINISHED ".part" /* Ends the name of an archive that is being written. */
+
+/* Hash the rest of f. Return false if it cannot be read. */
+bool export_hash_file(FILE *f, struct sha256 *out);
 
 struct export_out;
 /* NULL: why; it is there already, or can't be made. */

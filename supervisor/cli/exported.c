@@ -11,30 +11,51 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/cli/export_out.h"
+#include "supervisor/cli/export_sums.h"
 #include "supervisor/cli/pages.h"
 #include "supervisor/verbs/view.h"
 
 #define PATH_SIZE 4096
 
+/* A place in the lists of one name, which go on from archive to archive. */
+struct place {
+    size_t archive;
+    off_t offset_bytes;
+    json_int_t
+        passed; /* What lies before it: the number of matching rows, or the highest cursor of an event. */
+};
+
+/* What the questions of one command share, so that a list is verified once and read in linear time. A command reads
+ * one directory, from one thread. */
+static struct {
+    char *dir;
+    struct arena arena;
+    const char **archives;     /* Paths, the oldest first. */
+    struct export_sums **sums; /* Of each; NULL until it is opened. */
+    size_t archives_count;
+    char list[64];      /* The list that was read last: routing number, name and file. */
+    struct bytes marks; /* Places in it, ascending. */
+    json_int_t last;    /* The highest cursor of its events. */
+} shelf;
+
 /* One question, and what is found for it. */
 struct search {
     const char *dir;
-    const char *archives[ARCHIVES_MAX]; /* Paths, the oldest first. */
-    size_t archives_count;
     const struct request *request;
     char aba[ABA_TEXT_SIZE];
     struct arena *arena;
     struct reply *out;
+    char damage[1024]; /* Why nothing that was read counts; empty: it does. */
 };
 
-static enum sg_err fail(const struct search *s, enum sg_err err, const char *text)
+static enum sg_err fail(struct search *s, enum sg_err err, const char *text)
 {
     *s->out = (struct reply){.err = err, .text = arena_dup(s->arena, span_str(text))};
     return err;
 }
 
 /* Takes o. */
-static enum sg_err answer(const struct search *s, json_t *o)
+static enum sg_err answer(struct search *s, json_t *o)
 {
     CHECK(o != NULL);
     char *text = json_dumps(o, JSON_COMPACT);
@@ -58,11 +79,17 @@ static json_int_t number_of(const json_t *o, const char *key)
 
 /* --- Which there are --------------------------------------------------------------------------- */
 
-static bool is_one(const char *dir)
+static bool has_file(const char *dir, const char *name)
 {
     char path[PATH_SIZE];
     struct stat st;
-    return snprintf(path, sizeof path, "%s/" EXPORT_ABOUT, dir) < PATH_SIZE && stat(path, &st) == 0;
+    return snprintf(path, sizeof path, "%s/%s", dir, name) < PATH_SIZE && stat(path, &st) == 0;
+}
+
+/* Also one that has lost either of the two. */
+static bool is_one(const char *dir)
+{
+    return has_file(dir, EXPORT_ABOUT) || has_file(dir, EXPORT_SUMS);
 }
 
 static int by_text(const void *a, const void *b)
@@ -70,35 +97,81 @@ static int by_text(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* dir itself, or those that stand in it: by their names, which are days as a rule. */
-static void find_archives(struct search *s)
+static void clear_shelf(void)
 {
-    struct dirent *entry;
-    DIR *d = is_one(s->dir) ? NULL : opendir(s->dir);
-    if (d == NULL) {
-        s->archives[s->archives_count++] = s->dir;
-        return;
-    }
-    while ((entry = readdir(d)) != NULL && s->archives_count < ARCHIVES_MAX) {
-        const char *path = arena_printf(s->arena, "%s/%s", s->dir, entry->d_name);
-        if (entry->d_name[0] != '.' && is_one(path)) {
-            s->archives[s->archives_count++] = path;
+    for (size_t i = 0; i < shelf.archives_count; i++) {
+        if (shelf.sums[i] != NULL) {
+            export_sums_close(shelf.sums[i]);
         }
     }
-    (void)closedir(d);
-    if (s->archives_count > 0) {
-        qsort(s->archives, s->archives_count, sizeof s->archives[0], by_text);
+    arena_release(&shelf.arena);
+    bytes_release(&shelf.marks);
+    memset(&shelf, 0, sizeof shelf);
+}
+
+static bool is_finished(const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    return name[0] != '.' && (dot == NULL || strcmp(dot, EXPORT_UNFINISHED) != 0);
+}
+
+/* dir itself, or those that stand in it: by their names, which are days as a rule. */
+static void find_archives(const char *dir)
+{
+    struct bytes paths = BYTES_NONE;
+    struct dirent *entry;
+    clear_shelf();
+    shelf.dir = arena_cstr(&shelf.arena, span_str(dir));
+    DIR *d = is_one(dir) ? NULL : opendir(dir);
+    if (d == NULL && is_one(dir)) {
+        bytes_append(&paths, &shelf.dir, sizeof shelf.dir);
     }
+    while (d != NULL && (entry = readdir(d)) != NULL) {
+        const char *path = arena_printf(&shelf.arena, "%s/%s", dir, entry->d_name);
+        if (is_finished(entry->d_name) && is_one(path)) {
+            bytes_append(&paths, &path, sizeof path);
+        }
+    }
+    if (d != NULL) {
+        (void)closedir(d);
+    }
+    shelf.archives_count = paths.n / sizeof(char *);
+    shelf.sums = arena_array(&shelf.arena, shelf.archives_count, sizeof(struct export_sums *));
+    if (paths.n > 0) {
+        shelf.archives = memcpy(arena_room(&shelf.arena, paths.n), paths.p, paths.n);
+        qsort(shelf.archives, shelf.archives_count, sizeof(char *), by_text);
+    }
+    bytes_release(&paths);
 }
 
 bool exported_is(const char *dir)
 {
-    struct arena a = ARENA_INIT;
-    struct search s = {.dir = dir, .arena = &a};
-    find_archives(&s);
-    bool is_any = s.archives_count > 0 && is_one(s.archives[0]);
-    arena_release(&a);
-    return is_any;
+    if (shelf.archives_count == 0 || strcmp(shelf.dir, dir) != 0) {
+        find_archives(dir);
+    }
+    return shelf.archives_count > 0;
+}
+
+/* Verify about.json of each archive, and each list of the routing number that is asked about. */
+static bool verify(struct search *s)
+{
+    static const char *const names[] = {"transfers", "files", "events", "inbound", "returns"};
+    for (size_t i = 0; i < shelf.archives_count; i++) {
+        if (shelf.sums[i] == NULL) {
+            shelf.sums[i] = export_sums_open(shelf.archives[i], s->damage, sizeof s->damage);
+        }
+        if (shelf.sums[i] == NULL) {
+            return false;
+        }
+        for (size_t k = 0; s->request->routing_number.n != 0 && k < sizeof names / sizeof names[0]; k++) {
+            char path[32];
+            (void)snprintf(path, sizeof path, "%s/%s.jsonl", s->aba, names[k]);
+            if (!export_sums_verify_list(shelf.sums[i], path, s->damage, sizeof s->damage)) {
+                return false;
+            }
+        }
+    }
+    return true;
 }
 
 /* --- Lines ---------------------------------------------------------------------------------------- */
@@ -106,34 +179,86 @@ bool exported_is(const char *dir)
 /* Gets each document of a kind of line, the oldest first; false: it has seen enough. It may keep it with json_incref(). */
 typedef bool each_line(void *impl, json_t *document);
 
-static bool read_lines(const char *path, const char *part, each_line *look, void *impl)
+/* While look() runs, *at is the place of its line. */
+static bool read_lines(struct search *s, const char *path, struct place *at, const char *part,
+                       each_line *look, void *impl)
 {
     FILE *f = fopen(path, "re");
     char *line = NULL;
     size_t size = 0;
     ssize_t n;
+    bool is_sound = f != NULL ? fseeko(f, at->offset_bytes, SEEK_SET) == 0 : errno == ENOENT;
     bool goes_on = true;
-    while (f != NULL && goes_on && (n = getline(&line, &size, f)) > 0) {
+    while (f != NULL && is_sound && goes_on && (n = getline(&line, &size, f)) > 0) {
         /* Most lines are of no interest, and reading them as documents takes long. */
-        json_t *o = part == NULL || strstr(line, part) != NULL ? json_loadb(line, (size_t)n, 0, NULL) : NULL;
-        goes_on = o == NULL || look(impl, o);
-        json_decref(o);
+        if (part == NULL || strstr(line, part) != NULL) {
+            json_t *o = json_loadb(line, (size_t)n, 0, NULL);
+            is_sound = o != NULL;
+            goes_on = is_sound && look(impl, o);
+            json_decref(o);
+        }
+        at->offset_bytes += n;
     }
     free(line); /* getline()'s own. */
     if (f != NULL) {
+        is_sound = is_sound && (!goes_on || feof(f) != 0);
         (void)fclose(f);
     }
-    return goes_on;
+    if (!is_sound) {
+        (void)snprintf(s->damage, sizeof s->damage, "%.900s cannot be read: use another copy of the archive",
+                       path);
+    }
+    return is_sound && goes_on;
 }
 
 /* part: what a line that matters has in it; NULL: all matter. */
-static void scan(const struct search *s, const char *name, const char *part, each_line *look, void *impl)
+static void scan_from(struct search *s, const char *name, struct place *at, const char *part, each_line *look,
+                      void *impl)
 {
     char path[PATH_SIZE];
-    bool goes_on = true;
-    for (size_t i = 0; goes_on && i < s->archives_count; i++) {
-        (void)snprintf(path, sizeof path, "%s/%s/%s.jsonl", s->archives[i], s->aba, name);
-        goes_on = read_lines(path, part, look, impl);
+    for (; at->archive < shelf.archives_count; at->archive++, at->offset_bytes = 0) {
+        (void)snprintf(path, sizeof path, "%s/%s/%s.jsonl", shelf.archives[at->archive], s->aba, name);
+        if (!read_lines(s, path, at, part, look, impl)) {
+            return;
+        }
+    }
+}
+
+static void scan(struct search *s, const char *name, const char *part, each_line *look, void *impl)
+{
+    scan_from(s, name, &(struct place){.archive = 0}, part, look, impl);
+}
+
+/* Return the last marked place of this list that has at most from before it. A command asks for all pages of a list
+ * with the same filter. *is_new: nothing is known of the list yet. */
+static struct place resume(const struct search *s, const char *name, json_int_t file, json_int_t from,
+                           bool *is_new)
+{
+    char list[sizeof shelf.list];
+    struct place found = {.archive = 0};
+    (void)snprintf(list, sizeof list, "%s/%s/%" JSON_INTEGER_FORMAT, s->aba, name, file);
+    *is_new = strcmp(list, shelf.list) != 0;
+    if (*is_new) {
+        memcpy(shelf.list, list, sizeof list);
+        bytes_clear(&shelf.marks);
+    }
+    for (size_t end = shelf.marks.n; end > 0; end -= sizeof found) {
+        memcpy(&found, shelf.marks.p + end - sizeof found, sizeof found);
+        if (found.passed <= from) {
+            return found;
+        }
+    }
+    return (struct place){.archive = 0};
+}
+
+static void mark(const struct place *at)
+{
+    struct place last = {.passed = 0};
+    if (shelf.marks.n > 0) {
+        memcpy(&last, shelf.marks.p + shelf.marks.n - sizeof last, sizeof last);
+    }
+    if (at->passed > last.passed) {
+        bytes_append(&shelf.marks, at, sizeof *at);
     }
 }
 
@@ -158,7 +283,7 @@ static bool is_the_one(void *impl, json_t *o)
 }
 
 /* A new reference; NULL: there is none. */
-static json_t *find_text(const struct search *s, const char *name, const char *key, const char *text)
+static json_t *find_text(struct search *s, const char *name, const char *key, const char *text)
 {
     struct one one = {.key = key, .text = text};
     bool is_escaped = strpbrk(text, "\"\\") != NULL; /* In its line it looks otherwise. */
@@ -166,7 +291,7 @@ static json_t *find_text(const struct search *s, const char *name, const char *k
     return one.found;
 }
 
-static json_t *find_number(const struct search *s, const char *name, const char *key, json_int_t number)
+static json_t *find_number(struct search *s, const char *name, const char *key, json_int_t number)
 {
     struct one one = {.key = key, .number = number};
     scan(s, name, NULL, is_the_one, &one);
@@ -184,7 +309,8 @@ struct filter {
 struct list {
     const struct filter *filter;
     json_t *rows;
-    json_int_t at, from, limit; /* Of those that match. */
+    struct place at;
+    json_int_t from, limit; /* Of those that match. */
     bool more;
     bool reveals;
 };
@@ -231,40 +357,42 @@ static bool take_row(void *impl, json_t *o)
     if (!matches(l->filter, o)) {
         return true;
     }
-    if (l->at++ < l->from) {
-        return true;
-    }
-    if ((json_int_t)json_array_size(l->rows) == l->limit) {
+    if (l->at.passed >= l->from && (json_int_t)json_array_size(l->rows) == l->limit) {
+        mark(&l->at);
         l->more = true;
         return false;
+    }
+    if (l->at.passed++ < l->from) {
+        return true;
     }
     mask(o, l->reveals);
     CHECK(json_array_append(l->rows, o) == 0);
     return true;
 }
 
-static const char *argument(const struct search *s, const char *name)
+static const char *argument(struct search *s, const char *name)
 {
     struct span value = request_arg(s->request, name);
     return value.n == 0 ? NULL : arena_cstr(s->arena, value);
 }
 
-static json_int_t number_argument(const struct search *s, const char *name, json_int_t fallback)
+static json_int_t number_argument(struct search *s, const char *name, json_int_t fallback)
 {
     const char *text = argument(s, name);
     return text == NULL ? fallback : (json_int_t)strtoll(text, NULL, 10);
 }
 
 /* The oldest first; next counts those that match. */
-static enum sg_err list_rows(const struct search *s, const char *name, const char *key,
-                             const struct filter *filter)
+static enum sg_err list_rows(struct search *s, const char *name, const char *key, const struct filter *filter)
 {
     struct list l = {.filter = filter,
                      .rows = json_array(),
                      .from = number_argument(s, "from", 0),
                      .limit = number_argument(s, "limit", LIST_ROWS_DEFAULT),
                      .reveals = request_flag(s->request, "reveal")};
-    scan(s, name, NULL, take_row, &l);
+    bool is_new;
+    l.at = resume(s, name, filter->file, l.from, &is_new);
+    scan_from(s, name, &l.at, NULL, take_row, &l);
     return answer(s, json_pack("{s:i,s:o,s:I,s:b}", "v", 1, key, l.rows, "next",
                                l.from + (json_int_t)json_array_size(l.rows), "more", l.more));
 }
@@ -289,31 +417,39 @@ static bool amount_parse(const char *dollars, json_int_t *out)
 /* --- Events ------------------------------------------------------------------------------------------ */
 
 struct events {
-    json_int_t after, limit, last;
+    struct place at;
+    json_int_t after, limit;
     json_t *rows;
+    bool is_new; /* The first pass reads all, to find the last one and to mark places. */
+    size_t seen_count;
 };
 
 static bool take_event(void *impl, json_t *o)
 {
     struct events *e = impl;
     json_int_t cursor = number_of(o, "cursor");
-    if (cursor > e->after && cursor > e->last && (json_int_t)json_array_size(e->rows) < e->limit) {
+    if (e->is_new && ++e->seen_count % LIST_ROWS_DEFAULT == 0) {
+        mark(&e->at);
+    }
+    if (cursor > e->after && cursor > e->at.passed && (json_int_t)json_array_size(e->rows) < e->limit) {
         CHECK(json_array_append(e->rows, o) == 0);
     }
-    e->last = cursor > e->last ? cursor : e->last;
-    return true;
+    e->at.passed = cursor > e->at.passed ? cursor : e->at.passed;
+    return e->is_new || (json_int_t)json_array_size(e->rows) < e->limit;
 }
 
-static enum sg_err list_events(const struct search *s)
+static enum sg_err list_events(struct search *s)
 {
     struct events e = {.after = number_argument(s, "from", 0),
                        .limit = number_argument(s, "limit", LIST_ROWS_DEFAULT),
                        .rows = json_array()};
-    scan(s, "events", NULL, take_event, &e);
+    e.at = resume(s, "events", 0, e.after, &e.is_new);
+    scan_from(s, "events", &e.at, NULL, take_event, &e);
+    shelf.last = e.is_new ? e.at.passed : shelf.last;
     size_t count = json_array_size(e.rows);
     json_int_t next = count == 0 ? e.after : number_of(json_array_get(e.rows, count - 1), "cursor");
     return answer(s, json_pack("{s:i,s:o,s:I,s:b,s:I}", "v", 1, "events", e.rows, "next", next, "more",
-                               next < e.last, "last", e.last));
+                               next < shelf.last, "last", shelf.last));
 }
 
 /* --- One payment --------------------------------------------------------------------------------------- */
@@ -341,7 +477,7 @@ static bool take_step(void *impl, json_t *o)
 }
 
 /* What each live node would have told, from its documents: of this year's late return a later archive tells. */
-static void add_way(const struct search *s, json_t *payment)
+static void add_way(struct search *s, json_t *payment)
 {
     static const char *const keys[][2] = {{"name", "file_name"},          {"state", "file_state"},
                                           {"window", "window"},           {"attempts", "attempts"},
@@ -362,7 +498,7 @@ static void add_way(const struct search *s, json_t *payment)
     json_decref(file);
 }
 
-static enum sg_err show(const struct search *s, json_t *o, const char *what)
+static enum sg_err show(struct search *s, json_t *o, const char *what)
 {
     if (o == NULL) {
         return fail(s, SG_NOTFOUND,
@@ -376,7 +512,7 @@ static enum sg_err show(const struct search *s, json_t *o, const char *what)
     return answer(s, o);
 }
 
-static enum sg_err show_payment(const struct search *s)
+static enum sg_err show_payment(struct search *s)
 {
     const char *id = argument(s, "id");
     json_t *o = id == NULL ? NULL : find_text(s, "transfers", "id", id);
@@ -389,7 +525,7 @@ static enum sg_err show_payment(const struct search *s)
 /* --- Files -------------------------------------------------------------------------------------------- */
 
 /* By number or name; a new reference. */
-static json_t *find_file(const struct search *s, const char *name)
+static json_t *find_file(struct search *s, const char *name)
 {
     const char *file = argument(s, "file");
     char *end = NULL;
@@ -400,50 +536,43 @@ static json_t *find_file(const struct search *s, const char *name)
 }
 
 /* Its bytes stand under its number: what follows that is the name that the bank knows, for people. */
-static enum sg_err get_bytes(const struct search *s, const char *room, json_t *file)
+static enum sg_err get_bytes(struct search *s, const char *room, json_t *file)
 {
-    struct bytes data = BYTES_NONE;
-    uint64_t from = (uint64_t)number_argument(s, "from", 0);
-    char prefix[32];
-    bool found = false;
-    (void)snprintf(prefix, sizeof prefix, "%" JSON_INTEGER_FORMAT "-", number_of(file, "id"));
-    for (size_t i = 0; file != NULL && i < s->archives_count && !found; i++) {
-        const char *dir = arena_printf(s->arena, "%s/%s/%s", s->archives[i], s->aba, room);
-        struct dirent *entry;
-        DIR *d = opendir(dir);
-        while (d != NULL && !found && (entry = readdir(d)) != NULL) {
-            if (strncmp(entry->d_name, prefix, strlen(prefix)) == 0) {
-                FILE *f = fopen(arena_printf(s->arena, "%s/%s", dir, entry->d_name), "re");
-                found = f != NULL && fseeko(f, (off_t)from, SEEK_SET) == 0;
-                data.n = 0;
-                uint8_t *room_for = found ? bytes_extend(&data, FILE_PART_BYTES) : NULL;
-                data.n = found ? fread(room_for, 1, FILE_PART_BYTES, f) : 0;
-                if (f != NULL) {
-                    (void)fclose(f);
-                }
-            }
-        }
-        if (d != NULL) {
-            (void)closedir(d);
-        }
+    const char *prefix =
+        arena_printf(s->arena, "%s/%s/%" JSON_INTEGER_FORMAT "-", s->aba, room, number_of(file, "id"));
+    const char *path = NULL;
+    enum export_found found = EXPORT_ABSENT;
+    for (size_t i = 0; file != NULL && i < shelf.archives_count && found == EXPORT_ABSENT; i++) {
+        found = export_sums_verify_file(shelf.sums[i], prefix, &path, s->damage, sizeof s->damage);
     }
     json_decref(file);
-    if (!found) {
+    if (found != EXPORT_SOUND) {
         return show(s, NULL, "such file");
     }
-    *s->out = (struct reply){.err = SG_OK, .data = arena_dup(s->arena, span_bytes(&data))};
-    bytes_release(&data);
+    uint8_t *data = arena_room(s->arena, FILE_PART_BYTES);
+    FILE *f = fopen(path, "re");
+    bool is_placed = f != NULL && fseeko(f, (off_t)number_argument(s, "from", 0), SEEK_SET) == 0;
+    *s->out = (struct reply){.err = SG_OK,
+                             .data = span_of(data, is_placed ? fread(data, 1, FILE_PART_BYTES, f) : 0)};
+    if (!is_placed || ferror(f) != 0) {
+        (void)snprintf(s->damage, sizeof s->damage, "%.900s cannot be read: use another copy of the archive",
+                       path);
+    }
+    if (f != NULL) {
+        (void)fclose(f);
+    }
     return SG_OK;
 }
 
 /* --- Routing numbers --------------------------------------------------------------------------------------- */
 
 /* Each once and ascending, as pages need them, whichever archive had it first. */
-static enum sg_err list_shards(const struct search *s)
+static enum sg_err list_shards(struct search *s)
 {
     json_t *list = json_array();
-    for (size_t i = 0; i < s->archives_count; i++) {
-        json_t *about = json_load_file(arena_printf(s->arena, "%s/" EXPORT_ABOUT, s->archives[i]), 0, NULL);
+    for (size_t i = 0; i < shelf.archives_count; i++) {
+        json_t *about =
+            json_load_file(arena_printf(s->arena, "%s/" EXPORT_ABOUT, shelf.archives[i]), 0, NULL);
         size_t k;
         json_t *row;
         json_array_foreach(json_object_get(about, "shards"), k, row)
@@ -461,7 +590,7 @@ static enum sg_err list_shards(const struct search *s)
                   json_pack("{s:i,s:s,s:o,s:[]}", "v", 1, "answered_by", s->dir, "shards", list, "damaged"));
 }
 
-static enum sg_err find_payments(const struct search *s)
+static enum sg_err find_payments(struct search *s)
 {
     struct filter f = {.name = argument(s, "name"),
                        .trace = argument(s, "trace"),
@@ -473,7 +602,7 @@ static enum sg_err find_payments(const struct search *s)
     return list_rows(s, "transfers", "transfers", &f);
 }
 
-static enum sg_err show_file(const struct search *s)
+static enum sg_err show_file(struct search *s)
 {
     json_t *file = find_file(s, "files");
     if (file == NULL || !request_flag(s->request, "members")) {
@@ -484,41 +613,46 @@ static enum sg_err show_file(const struct search *s)
     return list_rows(s, "transfers", "members", &of_it);
 }
 
-enum sg_err exported_call(const char *dir, const struct request *r, struct arena *a, struct reply *out)
+static enum sg_err ask(struct search *s)
 {
     static const struct filter all;
-    struct search s = {.dir = dir, .request = r, .arena = a, .out = out};
-    (void)aba_text(r->routing_number, s.aba);
-    find_archives(&s);
-    switch ((unsigned)r->kind) {
+    switch ((unsigned)s->request->kind) {
     case REQUEST_SHARDS_LIST:
-        return list_shards(&s);
+        return list_shards(s);
     case REQUEST_TRANSFERS_SHOW:
     case REQUEST_TRANSFERS_TRACE:
-        return show_payment(&s);
+        return show_payment(s);
     case REQUEST_TRANSFERS_LIST:
     case REQUEST_TRANSFERS_FIND:
-        return find_payments(&s);
+        return find_payments(s);
     case REQUEST_FILES_LIST:
-        return list_rows(&s, "files", "files", &all);
+        return list_rows(s, "files", "files", &all);
     case REQUEST_FILES_SHOW:
-        return show_file(&s);
+        return show_file(s);
     case REQUEST_FILES_GET:
-        return get_bytes(&s, "files", find_file(&s, "files"));
+        return get_bytes(s, "files", find_file(s, "files"));
     case REQUEST_EVENTS:
-        return list_events(&s);
+        return list_events(s);
     case REQUEST_INBOUND_LIST:
-        return list_rows(&s, "inbound", "inbound", &all);
+        return list_rows(s, "inbound", "inbound", &all);
     case REQUEST_INBOUND_SHOW:
-        return show(&s, find_file(&s, "inbound"), "such inbound file");
+        return show(s, find_file(s, "inbound"), "such inbound file");
     case REQUEST_INBOUND_GET:
-        return get_bytes(&s, "inbound", find_file(&s, "inbound"));
+        return get_bytes(s, "inbound", find_file(s, "inbound"));
     case REQUEST_RETURNS_LIST:
-        return list_rows(&s, "returns", "returns", &all);
+        return list_rows(s, "returns", "returns", &all);
     default:
-        return fail(&s, SG_UNSUPPORTED,
+        return fail(s, SG_UNSUPPORTED,
                     "an archive has payments, files, events and what the bank sent: 'transfers "
                     "show|trace|find|list', "
                     "'files list|show|get', 'events', 'inbound list|show|get', 'returns list'");
     }
+}
+
+enum sg_err exported_call(const char *dir, const struct request *r, struct arena *a, struct reply *out)
+{
+    struct search s = {.dir = dir, .request = r, .arena = a, .out = out};
+    (void)aba_text(r->routing_number, s.aba);
+    enum sg_err err = exported_is(dir) && verify(&s) ? ask(&s) : fail(&s, SG_NOTFOUND, "there is no archive");
+    return s.damage[0] != '\0' ? fail(&s, SG_CORRUPT, s.damage) : err;
 }

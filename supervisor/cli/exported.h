@@ -7,7 +7,8 @@
 
 /* Is it an archive, or a directory of such? */
 bool exported_is(const char *dir);
-/* As offline_call(). SG_UNSUPPORTED: this can't be asked of an archive. */
+/* As offline_call(). SG_UNSUPPORTED: this can't be asked of an archive. SG_CORRUPT: a file that the answer
+ * could depend on does not match its checksum. */
 enum sg_err exported_call(const char *dir, const struct request *r, struct arena *a, struct reply *out);
 
 #endif

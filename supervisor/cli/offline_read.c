@@ -332,7 +332,7 @@ static enum lane_found read_one(struct reading *g)
     g->view = (struct view){.rows = &g->rows,
                             .routing_number = g->request->routing_number,
                             .reveal = request_flag(g->request, "reveal"),
-                            .limit = (size_t)limit,
+                            .limit = request_arg(g->request, "limit").n > 0 ? (size_t)limit : 0,
                             .zone = zoneinfo_get,
                             .term = hs.term};
     return read_view(g, &args);

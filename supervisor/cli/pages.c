@@ -86,6 +86,9 @@ enum cli_exit pages_take(struct pages *p, const json_t *page)
 
 enum cli_exit pages_next(struct pages *p, json_t **out)
 {
+    if (p->is_begun) {
+        cli_renew_time(p->cli);
+    }
     struct request r = pages_request(p);
     enum cli_exit status = cli_fetch(p->cli, &r, out);
 

@@ -120,6 +120,20 @@ static bool has_zones(struct paper_catalog *p, const struct cluster_settings *wa
     return true;
 }
 
+/* A command holds only so many changes. Those that others refer to come first. */
+static enum sg_err catalog_take_plan(struct paper_catalog *p)
+{
+    enum sg_err err = SG_OK;
+    size_t done = 0;
+    do {
+        size_t left = p->plan.changes_count - done;
+        size_t count = left < CATALOG_CHANGES_MAX ? left : CATALOG_CHANGES_MAX;
+        err = catalog_take(p, LEVEL_MAX, done == 0 ? p->plan.changes : p->plan.changes + done, count);
+        done += count;
+    } while (err == SG_OK && done < p->plan.changes_count);
+    return err;
+}
+
 enum cli_exit paper_apply(struct cli *c, const char *path, struct paper_catalog *p)
 {
     const char *source = strcmp(path, "-") == 0 ? "standard input" : path;
@@ -139,7 +153,7 @@ enum cli_exit paper_apply(struct cli *c, const char *path, struct paper_catalog 
         err = err == SG_OK ? catalog_nodes(p, &wanted) : err;
         err = err == SG_OK ? catalog_raise(p) : err;
         err = err == SG_OK ? catalog_plan(p->model, &wanted, p->arena, &p->plan, p->why, sizeof p->why) : err;
-        err = err == SG_OK ? catalog_take(p, LEVEL_MAX, p->plan.changes, p->plan.changes_count) : err;
+        err = err == SG_OK ? catalog_take_plan(p) : err;
         if (err != SG_OK) { /* What the parser says begins with the source. */
             status = cli_fail(c, CLI_FAILED, "%s%s%s", is_parsed ? source : "", is_parsed ? ": " : "",
                               p->why[0] != '\0' ? p->why : sg_err_text(err));

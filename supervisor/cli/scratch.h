@@ -7,10 +7,13 @@
 
 #include <stdio.h>
 
+#include "storage/spool.h"
 #include "supervisor/cli/cli.h"
 
 /* To be written, then read. NULL: why was said. */
 FILE *scratch_open(const struct cli *c);
+/* Return a spool whose overflow is a scratch file, or memory if there is no place for one. Any thread. */
+struct spool *scratch_spool_new(void);
 /* From writing, or reading, to reading from the start. Here a write that has failed shows: then why was said. */
 enum cli_exit scratch_rewind(const struct cli *c, FILE *f);
 /* Says that the scratch files can't be used, for this reason, and what to do. CLI_FAILED. */
@@ -20,12 +23,15 @@ enum cli_exit scratch_fail(const struct cli *c, const char *why);
 struct input {
     const char *name; /* For messages. */
     struct span all;
+    struct bytes memory; /* Holds a small copy. Empty if the input is mapped. */
     size_t dropped_bytes;
 };
 
-/* path "-": standard input. That, and any other pipe, goes through a scratch file. Not done: why was said, and out is
+/* path "-": standard input. That, and any other pipe, is copied first, up to INPUT_SIZE_MAX_BYTES. Not done: why was said, and out is
  * empty. */
 enum cli_exit input_open(const struct cli *c, const char *path, struct input *out);
+/* The same, but a file is copied too, so that no other program can change it between two passes. */
+enum cli_exit input_open_copy(const struct cli *c, const char *path, struct input *out);
 /* Its content is that of this scratch file from now on. */
 enum cli_exit input_replace(const struct cli *c, struct input *in, FILE *scratch);
 /* What lies before this place leaves memory, and is read again when it is needed. A smaller place than before begins anew. */

@@ -3,29 +3,41 @@
 #define SUPERVISOR_CLI_SUBMIT_H
 
 #include "supervisor/cli/cli.h"
+#include "supervisor/cli/scratch.h"
 #include "supervisor/input/submission.h"
 
 /* Send a batch in its order, as many in a request as fit, and decide on each. From any thread, after
  * cli_connect(). */
 void submit_send(struct cli *c, struct submission *s, struct submit_batch *b);
 
-/* NACHA files, each of which is taken or refused as a whole (submit_ach.c). first: the text of the first
- * one, which is released; the others are read. */
-enum cli_exit submit_ach(struct cli *c, const char *const *paths, size_t count, struct bytes *first);
+/* Submit NACHA files, each of which is taken or refused as a whole (submit_ach.c). Takes first, which is the first of
+ * them, and opens the others. */
+enum cli_exit submit_ach(struct cli *c, const char *const *paths, size_t count, struct input *first);
 bool submit_is_ach(const char *path, struct span text);
 
 /* --- What is told (submit_answer.c) ----------------------------------------------------- */
 
-/* Each reason once, with its place in the input, which is called path. */
-void submit_reasons(const char *path, const struct submission *s);
-/* Was anything submitted that was cancelled, or is in a file that was abandoned? */
-bool submit_has_unpaid(const struct submission *s);
+/* The results of one input, of any size. They are printed after all payments are sent, so that a reader that stops
+ * cannot leave a file half submitted. Initialize it with zeros, and release it. */
+struct submit_report {
+    struct spool *parts; /* NULL until a part is added. */
+    bool is_lost;        /* A part could not be written. */
+    size_t counts[VERDICTS];
+    bool has_unpaid; /* A payment was canceled before, or is in a file that was abandoned. */
+    bool has_reasons;
+};
+
+/* Append the results of the next part of the input. Prints nothing. */
+void submit_report_add(struct submit_report *report, const struct submission *s);
+void submit_report_release(struct submit_report *report);
+/* Print the document with the rows of these reports as its results. Not done: why was said. */
+enum cli_exit submit_show(const struct cli *c, const json_t *document, struct submit_report *const *reports,
+                          size_t count);
+/* Print each reason once, with its place in the input, which is called path. Not done: why was said. */
+enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submit_report *report);
 /* How many of each, in a line; of what is rare only when there is any. */
 void submit_total(const size_t counts[VERDICTS]);
-/* The status, having said what to do about what was not taken. After submission_document(). */
+/* The status, having said what to do about what was not taken. */
 enum cli_exit submit_status(const struct cli *c, const size_t counts[VERDICTS], bool has_unpaid);
-
-/* All of this for one input: as a table, or as JSON. */
-enum cli_exit submit_answer(struct cli *c, const struct submission *s, const char *path);
 
 #endif

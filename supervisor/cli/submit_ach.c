@@ -11,13 +11,15 @@
 #include "supervisor/cli/submit.h"
 #include "supervisor/cli/verbs.h"
 #include "supervisor/input/ach_submission.h"
+#include "supervisor/input/json_split.h"
 #include "supervisor/verbs/view.h"
 
 struct ach_file {
     struct cli *cli;
-    struct ach_submission payments;
+    struct submit_report report;
+    struct result first; /* Of the first payment, without its texts. NOT_SENT: none was sent. */
     const char *path;
-    struct bytes text;
+    struct input input;
     struct arena arena;
     ach_rule_set forgiven;
     struct aba shard;
@@ -31,8 +33,8 @@ struct ach_file {
 bool submit_is_ach(const char *path, struct span text)
 {
     size_t n = strlen(path);
-    bool is_begun = text.n >= 3 && memcmp(text.p, "101", 3) == 0; /* No JSON that is taken begins so. */
-    return is_begun || (n > 4 && strcasecmp(path + n - 4, ".ach") == 0);
+    bool is_named = n > 4 && strcasecmp(path + n - 4, ".ach") == 0;
+    return ach_form_is_nacha(text) || (is_named && !json_split_is_json(text));
 }
 
 static const char *name_of(const char *path)
@@ -71,27 +73,62 @@ static void take_settings(struct ach_file *f)
         keep(f, cli_exit_of(err), reply.text);
         return;
     }
-    json_t *document = json_loadb(reply.json.n == 0 ? "" : (const char *)reply.json.p, reply.json.n, 0, NULL);
-    uint32_t level = (uint32_t)json_integer_value(json_object_get(document, "level"));
-    json_decref(document);
-    if (level < LEVEL_MIN || level > LEVEL_MAX ||
-        settings_decode(reply.data, &f->arena, &f->settings) != SG_OK) {
+    if (!ach_submission_settings(&reply, &f->arena, &f->settings)) {
         keep(f, CLI_FAILED,
              span_str("the cluster is of another version than this tool, which can't judge files for it"));
-        return;
     }
-    f->settings.level = level;
 }
 
+static void passed(void *input, size_t offset_bytes)
+{
+    input_passed(input, offset_bytes);
+}
+
+/* Read up to count_max more payments into part. Return false if there are none. */
+static bool read_part(struct ach_payments *payments, size_t count_max, struct arena *a,
+                      struct submission *part)
+{
+    struct transfer t;
+    uint64_t line;
+    arena_reset(a);
+    part->list.count = 0;
+    while (part->list.count < count_max && a->total_bytes < SUBMIT_PART_SIZE_BYTES &&
+           ach_payments_next(payments, a, &t, &line)) {
+        *transfer_list_add(&part->list) = (struct transfer_item){.line = line, .transfer = t};
+    }
+    return part->list.count > 0;
+}
+
+/* The first payment goes alone, and decides whether the others go (ach_submission.h). */
 static void send_payments(struct ach_file *f)
 {
-    struct ach_submission *s = &f->payments;
-    ach_submission_begin(s, &f->intake, f->shard, &f->arena);
+    struct ach_payments *payments = ach_payments_new(&f->intake, &f->settings);
+    struct submission part = {.results = NULL};
+    struct arena a = ARENA_INIT;
+    struct result stop = {.verdict = NOT_SENT};
     progress_more(f->intake.count);
-    submit_send(f->cli, &s->all, &s->first);
-    if (ach_submission_goes_on(s, &f->intake, &f->arena)) {
-        submit_send(f->cli, &s->all, &s->rest);
+    cli_renew_time(f->cli);
+    for (bool is_first = true; read_part(payments, is_first ? 1 : REQUEST_TRANSFERS_MAX, &a, &part);
+         is_first = false) {
+        struct submit_batch *batch;
+        size_t batches_count;
+        submission_group(&part, &a, &batch, &batches_count);
+        CHECK(batches_count == 1);
+        batch->stop = stop;
+        submit_send(f->cli, &part, batch);
+        if (is_first) {
+            stop = ach_result_of_rest(&part.results[0], &f->intake, &f->arena);
+            f->first = part.results[0];
+        } else if (stop.verdict == NOT_SENT && batch->stop.verdict != NOT_SENT) {
+            stop = (struct result){.verdict = batch->stop.verdict,
+                                   .reason = arena_dup(&f->arena, batch->stop.reason)};
+        }
+        submit_report_add(&f->report, &part);
+        arena_release(&batch->arena);
     }
+    transfer_list_release(&part.list);
+    arena_release(&a);
+    ach_payments_free(payments);
 }
 
 static void take_file(void *impl, size_t i)
@@ -101,11 +138,12 @@ static void take_file(void *impl, size_t i)
     if (f->status != CLI_DONE) {
         return;
     }
-    if (!submit_is_ach(f->path, span_bytes(&f->text))) {
+    if (!submit_is_ach(f->path, f->input.all)) {
         find(f, 0, ACH_RULE_ORDER, "this is no NACHA file: JSON is submitted by itself");
         return;
     }
-    if (ach_intake_open(&f->intake, &f->text, f->forgiven, view_ach_finding, f->findings) != SG_OK) {
+    if (ach_intake_open(&f->intake, (struct ach_content){f->input.all, passed, &f->input}, f->forgiven,
+                        view_ach_finding, f->findings) != SG_OK) {
         f->status = CLI_FAILED;
         return;
     }
@@ -115,8 +153,9 @@ static void take_file(void *impl, size_t i)
              "the immediate destination is no routing number: say with --shard which one is meant");
         return;
     }
+    cli_renew_time(c); /* Reading may have taken long. */
     take_settings(f);
-    if (f->status == CLI_DONE && ach_intake_payments(&f->intake, &f->settings, &f->arena) != SG_OK) {
+    if (f->status == CLI_DONE && ach_intake_judge(&f->intake, &f->settings) != SG_OK) {
         f->status = CLI_FAILED;
     }
     if (f->status == CLI_DONE && c->args.option[OPTION_DRY_RUN] == NULL) {
@@ -128,11 +167,11 @@ static void take_file(void *impl, size_t i)
 
 static const char *outcome_of(const struct ach_file *f)
 {
-    return json_array_size(f->findings) > 0  ? "refused"
-           : f->status == CLI_REFUSED        ? "refused"
-           : f->status != CLI_DONE           ? "unavailable"
-           : f->payments.all.list.count == 0 ? "right" /* --dry-run */
-                                             : ach_submission_outcome(&f->payments);
+    return json_array_size(f->findings) > 0 ? "refused"
+           : f->status == CLI_REFUSED       ? "refused"
+           : f->status != CLI_DONE          ? "unavailable"
+           : f->first.verdict == NOT_SENT   ? "right" /* --dry-run */
+                                            : ach_outcome_of(&f->first, f->report.counts);
 }
 
 static json_t *file_json(const struct ach_file *f)
@@ -164,41 +203,45 @@ static void say_findings(const struct ach_file *f)
     bytes_release(&out);
 }
 
-static void say_files(const struct ach_file *files, size_t count, const json_t *rows,
-                      const size_t counts[VERDICTS])
+static enum cli_exit say_files(const struct cli *c, struct ach_file *files, size_t count, const json_t *rows,
+                               const size_t counts[VERDICTS])
 {
     const struct layout_list *list = &layout_submit_ach.lists[0];
     struct bytes out = BYTES_NONE;
+    enum cli_exit status = CLI_DONE;
     table_render(list->columns, list->columns_count, rows, true, 0, &out);
     cli_write(span_bytes(&out));
     bytes_release(&out);
     for (size_t i = 0; i < count; i++) {
         say_findings(&files[i]);
-        submit_reasons(name_of(files[i].path), &files[i].payments.all);
+        enum cli_exit shown = submit_reasons(c, name_of(files[i].path), &files[i].report);
+        status = shown != CLI_DONE ? shown : status;
     }
     submit_total(counts);
+    return status;
 }
 
-static enum cli_exit answer(const struct cli *c, const struct ach_file *files, size_t count)
+static enum cli_exit answer(struct cli *c, struct ach_file *files, size_t count)
 {
     size_t counts[VERDICTS] = {0};
-    json_t *results = json_array();
+    struct submit_report **reports = arena_array(&c->arena, count, sizeof(struct submit_report *));
     json_t *rows = json_array();
     enum cli_exit before = CLI_DONE;
     bool has_unpaid = false;
     for (size_t i = 0; i < count; i++) {
-        submission_rows(&files[i].payments.all, results, counts);
+        reports[i] = &files[i].report;
+        for (size_t v = 0; v < VERDICTS; v++) {
+            counts[v] += reports[i]->counts[v];
+        }
         CHECK(json_array_append_new(rows, file_json(&files[i])) == 0);
-        has_unpaid |= submit_has_unpaid(&files[i].payments.all);
+        has_unpaid |= reports[i]->has_unpaid;
         before = files[i].status > before ? files[i].status : before;
     }
-    json_t *document = submission_document(results, counts);
+    json_t *document = submission_document(NULL, counts);
     CHECK(json_object_set_new(document, "files", rows) == 0);
-    if (c->args.output == OUTPUT_TEXT) {
-        say_files(files, count, rows, counts);
-    } else {
-        cli_show(c, document);
-    }
+    enum cli_exit shown = c->args.output == OUTPUT_TEXT ? say_files(c, files, count, rows, counts)
+                                                        : submit_show(c, document, reports, count);
+    before = shown > before ? shown : before;
     json_decref(document);
     for (size_t i = 0; i < count; i++) {
         if (files[i].why.n > 0) {
@@ -210,7 +253,7 @@ static enum cli_exit answer(const struct cli *c, const struct ach_file *files, s
     return status > before ? status : before;
 }
 
-enum cli_exit submit_ach(struct cli *c, const char *const *paths, size_t count, struct bytes *first)
+enum cli_exit submit_ach(struct cli *c, const char *const *paths, size_t count, struct input *first)
 {
     const char *lenient = c->args.option[OPTION_LENIENT];
     struct ach_file *files = mem_zalloc(count, sizeof *files);
@@ -237,10 +280,9 @@ enum cli_exit submit_ach(struct cli *c, const char *const *paths, size_t count, 
                                      .shard = shard,
                                      .findings = json_array()};
     }
-    files[0].text = *first;
-    *first = BYTES_NONE;
+    files[0].input = *first;
     for (size_t i = 1; status == CLI_DONE && i < count; i++) { /* The first was read to see what it is. */
-        files[i].status = cli_read(c, paths[i], INPUT_SIZE_MAX_BYTES, &files[i].text);
+        files[i].status = input_open_copy(c, paths[i], &files[i].input);
     }
     if (status == CLI_DONE) {
         progress_begin(PROGRESS_PAYMENTS, 0);
@@ -249,9 +291,9 @@ enum cli_exit submit_ach(struct cli *c, const char *const *paths, size_t count, 
         status = answer(c, files, count);
     }
     for (size_t i = 0; i < count; i++) {
-        ach_submission_release(&files[i].payments);
+        submit_report_release(&files[i].report);
         arena_release(&files[i].arena);
-        bytes_release(&files[i].text);
+        input_close(&files[i].input);
         json_decref(files[i].findings);
     }
     mem_free(files);

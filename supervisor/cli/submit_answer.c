@@ -2,119 +2,215 @@
 #include "supervisor/cli/submit.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "proto/base/mem.h"
 #include "proto/rows.h"
+#include "supervisor/cli/scratch.h"
 #include "supervisor/cli/verbs.h"
 
 #define LINES_SHOWN 5 /* Of those that have a reason in common. */
 
-/* --- Reasons, each once --------------------------------------------------------------- */
+/* --- Results, kept until all payments are sent ---------------------------------------- */
 
-/* What is said of one transfer: why it was not taken, or a note. first: the line of
- * the first of which the same is said. */
-struct refusal {
-    const char *label;
-    struct span text;
+/* In the spool, a part is its size and then its rows, each followed by its texts. */
+struct row {
+    struct span id;
+    struct aba shard;
     size_t line;
-    size_t first;
+    struct result result;
 };
 
-static int by_reason(const void *a, const void *b)
-{
-    const struct refusal *x = a;
-    const struct refusal *y = b;
-    int order = strcmp(x->label, y->label);
-
-    order = order != 0 ? order : span_cmp(x->text, y->text);
-    return order != 0 ? order : (x->line > y->line) - (x->line < y->line);
-}
-
-static int by_first(const void *a, const void *b)
-{
-    const struct refusal *x = a;
-    const struct refusal *y = b;
-    int order = (x->first > y->first) - (x->first < y->first);
-    return order != 0 ? order : by_reason(a, b);
-}
-
-static bool same_reason(const struct refusal *x, const struct refusal *y)
-{
-    return strcmp(x->label, y->label) == 0 && span_eq(x->text, y->text);
-}
-
-/* "FILE:LINE: rejected: REASON (2 more: lines 5, 7)"; count of them, all of one reason. */
-static void refusals_line(const char *path, const struct refusal *all, size_t count, struct bytes *out)
-{
-    table_clean(span_str(path), out);
-    bytes_printf(out, ":%zu: %s: ", all[0].line, all[0].label);
-    table_clean(all[0].text, out);
-    for (size_t i = 1; i < count && i <= LINES_SHOWN; i++) {
-        if (i == 1) {
-            bytes_printf(out, " (%zu more: line%s", count - 1, count == 2 ? "" : "s");
-        }
-        bytes_printf(out, "%s %zu", i == 1 ? "" : ",", all[i].line);
+#define ROW_TEXTS(r)                                                                               \
+    {                                                                                              \
+        &(r)->id, &(r)->result.reason, &(r)->result.note, &(r)->result.window, &(r)->result.stream \
     }
-    bytes_printf(out, "%s%s\n", count - 1 > LINES_SHOWN ? ", ..." : "", count > 1 ? ")" : "");
+
+void submit_report_add(struct submit_report *report, const struct submission *s)
+{
+    struct bytes part = BYTES_NONE;
+    for (size_t i = 0; i < s->list.count; i++) {
+        const struct transfer_item *item = &s->list.items[i];
+        struct row row;
+        memset(&row, 0, sizeof row);
+        row.id = item->transfer.id;
+        row.shard = item->transfer.routing_number;
+        row.line = item->line;
+        row.result = s->results[i];
+        CHECK(row.result.verdict != NOT_SENT);
+        report->counts[row.result.verdict]++;
+        report->has_unpaid |= row.result.state != SUBMIT_STATE_NONE;
+        report->has_reasons |= row.result.reason.n > 0 || row.result.note.n > 0;
+        struct span *texts[] = ROW_TEXTS(&row);
+        bytes_append(&part, &row, sizeof row);
+        for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++) {
+            bytes_append_span(&part, *texts[k]);
+        }
+    }
+    report->parts = report->parts != NULL ? report->parts : scratch_spool_new();
+    report->is_lost = report->is_lost ||
+                      spool_append(report->parts, span_of(&part.n, sizeof part.n)) != SG_OK ||
+                      spool_append(report->parts, span_bytes(&part)) != SG_OK;
+    bytes_release(&part);
 }
 
-static void refusals_text(const char *path, struct refusal *all, size_t count, struct bytes *out)
+void submit_report_release(struct submit_report *report)
 {
-    size_t n;
+    if (report->parts != NULL) {
+        spool_free(report->parts);
+    }
+}
 
-    if (count == 0) {
+/* Reads the rows of several reports, one after the other. */
+struct listing {
+    const struct cli *cli;
+    struct submit_report *const *reports;
+    size_t count;
+    uint64_t offset_bytes; /* Of the next part of reports[0]. */
+    struct bytes part;
+    size_t at; /* Of the next row in it. */
+};
+
+static bool read_part(struct listing *l, enum cli_exit *status)
+{
+    size_t size;
+    while (l->count > 0 && !l->reports[0]->is_lost &&
+           (l->reports[0]->parts == NULL || l->offset_bytes == spool_size(l->reports[0]->parts))) {
+        l->reports++;
+        l->count--;
+        l->offset_bytes = 0;
+    }
+    if (l->count == 0) {
+        return false;
+    }
+    struct spool *parts = l->reports[0]->parts;
+    bytes_clear(&l->part);
+    l->at = 0;
+    if (l->reports[0]->is_lost || spool_read(parts, l->offset_bytes, &size, sizeof size) != SG_OK ||
+        spool_read(parts, l->offset_bytes + sizeof size, bytes_extend(&l->part, size), size) != SG_OK) {
+        (void)scratch_fail(l->cli, "it cannot hold the results");
+        *status = cli_fail(
+            l->cli, CLI_UNKNOWN,
+            "the payments were sent, but their results cannot be shown: submit the same input again, "
+            "which pays nothing twice");
+        return false;
+    }
+    l->offset_bytes += sizeof size + size;
+    return true;
+}
+
+/* The texts of the row are valid until the next call. false: the end, or, with *status, why was said. */
+static bool read_row(struct listing *l, struct row *row, enum cli_exit *status)
+{
+    struct span *texts[] = ROW_TEXTS(row);
+    if (l->at == l->part.n && !read_part(l, status)) {
+        return false;
+    }
+    memcpy(row, l->part.p + l->at, sizeof *row);
+    l->at += sizeof *row;
+    for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++) {
+        texts[k]->p = l->part.p + l->at;
+        l->at += texts[k]->n;
+    }
+    return true;
+}
+
+static json_t *next_row(void *listing, enum cli_exit *status)
+{
+    struct row row;
+    if (!read_row(listing, &row, status)) {
+        return NULL;
+    }
+    struct transfer_item item = {.line = row.line, .transfer = {.id = row.id, .routing_number = row.shard}};
+    return submission_row(&item, &row.result);
+}
+
+enum cli_exit submit_show(const struct cli *c, const json_t *document, struct submit_report *const *reports,
+                          size_t count)
+{
+    struct listing l = {.cli = c, .reports = reports, .count = count};
+    enum cli_exit status = cli_show_long(c, document, &(struct long_list){"results", next_row, &l}, 1);
+    bytes_release(&l.part);
+    return status;
+}
+
+/* --- Reasons, each once --------------------------------------------------------------- */
+
+/* Print "FILE:LINE: rejected: REASON (2 more: lines 5, 7)" for each reason, and forget them. reasons maps the words
+ * of a reason to an array: how many lines have it, and then the first of those lines. */
+static void print_reasons(const char *path, json_t *reasons)
+{
+    struct bytes out = BYTES_NONE;
+    const char *words;
+    json_t *lines;
+    json_object_foreach(reasons, words, lines)
+    {
+        json_int_t more = json_integer_value(json_array_get(lines, 0)) - 1;
+        table_clean(span_str(path), &out);
+        bytes_printf(&out, ":%" JSON_INTEGER_FORMAT ": %s", json_integer_value(json_array_get(lines, 1)),
+                     words);
+        if (more > 0) {
+            bytes_printf(&out, " (%" JSON_INTEGER_FORMAT " more: line%s", more, more == 1 ? "" : "s");
+        }
+        for (size_t i = 2; i < json_array_size(lines); i++) {
+            bytes_printf(&out, "%s %" JSON_INTEGER_FORMAT, i == 2 ? "" : ",",
+                         json_integer_value(json_array_get(lines, i)));
+        }
+        bytes_printf(&out, "%s%s\n", more > LINES_SHOWN ? ", ..." : "", more > 0 ? ")" : "");
+    }
+    cli_write(span_bytes(&out));
+    bytes_release(&out);
+    CHECK(json_object_clear(reasons) == 0);
+}
+
+static void add_reason(json_t *reasons, const char *label, struct span text, size_t line)
+{
+    struct bytes words = BYTES_NONE;
+    if (text.n == 0) {
         return;
     }
-    qsort(all, count, sizeof *all, by_reason);
-    for (size_t i = 0; i < count; i++) {
-        all[i].first = i > 0 && same_reason(&all[i - 1], &all[i]) ? all[i - 1].first : all[i].line;
+    bytes_printf(&words, "%s: ", label);
+    table_clean(text, &words);
+    bytes_append(&words, "", 1);
+    json_t *lines = json_object_get(reasons, (const char *)words.p);
+    if (lines == NULL) {
+        lines = json_pack("[i]", 0);
+        CHECK(json_object_set_new(reasons, (const char *)words.p, lines) == 0);
     }
-    qsort(all, count, sizeof *all, by_first);
-    for (size_t i = 0; i < count; i += n) {
-        n = 1;
-        while (i + n < count && same_reason(&all[i], &all[i + n])) {
-            n++;
-        }
-        refusals_line(path, &all[i], n, out);
+    json_t *count = json_array_get(lines, 0);
+    CHECK(json_integer_set(count, json_integer_value(count) + 1) == 0);
+    if (json_array_size(lines) < 2 + LINES_SHOWN) {
+        CHECK(json_array_append_new(lines, json_integer((json_int_t)line)) == 0);
     }
+    bytes_release(&words);
 }
 
-void submit_reasons(const char *path, const struct submission *s)
+enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submit_report *report)
 {
-    const struct transfer_list *list = &s->list;
-    struct refusal *all = mem_alloc((2 * list->count + 1) * sizeof *all);
-    struct bytes out = BYTES_NONE;
-    size_t count = 0;
-
-    for (size_t i = 0; i < list->count; i++) {
-        const struct result *r = &s->results[i];
+    if (!report->has_reasons) {
+        return CLI_DONE;
+    }
+    struct listing l = {.cli = c, .reports = &report, .count = 1};
+    enum cli_exit status = CLI_DONE;
+    struct row row;
+    json_t *reasons = json_object();
+    while (read_row(&l, &row, &status)) {
+        const struct result *r = &row.result;
         const char *label = r->held                         ? transfer_state_name(TRANSFER_HELD)
                             : r->state != SUBMIT_STATE_NONE ? submit_state_name(r->state)
                                                             : verdict_name(r->verdict);
-        if (r->reason.n > 0) {
-            all[count++] = (struct refusal){label, r->reason, list->items[i].line, 0};
-        }
-        if (r->note.n > 0) {
-            all[count++] = (struct refusal){"note", r->note, list->items[i].line, 0};
+        add_reason(reasons, label, r->reason, row.line);
+        add_reason(reasons, "note", r->note, row.line);
+        if (json_object_size(reasons) >= SUBMIT_REASONS_MAX) {
+            print_reasons(path, reasons);
         }
     }
-    refusals_text(path, all, count, &out);
-    cli_write(span_bytes(&out));
-    bytes_release(&out);
-    mem_free(all);
+    print_reasons(path, reasons);
+    json_decref(reasons);
+    bytes_release(&l.part);
+    return status;
 }
 
-bool submit_has_unpaid(const struct submission *s)
-{
-    for (size_t i = 0; i < s->list.count; i++) {
-        if (s->results[i].state != SUBMIT_STATE_NONE) {
-            return true;
-        }
-    }
-    return false;
-}
+/* --- Totals --------------------------------------------------------------------------- */
 
 void submit_total(const size_t counts[VERDICTS])
 {
@@ -147,20 +243,4 @@ enum cli_exit submit_status(const struct cli *c, const size_t counts[VERDICTS], 
                         counts[UNAVAILABLE]);
     }
     return counts[REJECTED] > 0 || has_unpaid ? CLI_FAILED : CLI_DONE;
-}
-
-enum cli_exit submit_answer(struct cli *c, const struct submission *s, const char *path)
-{
-    size_t counts[VERDICTS] = {0};
-    json_t *rows = json_array();
-
-    submission_rows(s, rows, counts);
-    json_t *document = submission_document(rows, counts);
-    cli_show(c, document);
-    json_decref(document);
-    if (c->args.output == OUTPUT_TEXT) {
-        submit_reasons(path, s);
-        submit_total(counts);
-    }
-    return submit_status(c, counts, submit_has_unpaid(s));
 }

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "proto/base/mem.h"
 #include "shard/ach/check.h"
-#include "shard/ach/parse.h"
 #include "supervisor/cli/interrupt.h"
 #include "supervisor/cli/progress.h"
 #include "supervisor/cli/verbs.h"
@@ -18,46 +18,16 @@ static const char *name_of(const char *path)
     return strcmp(path, "-") == 0 ? "standard input" : path;
 }
 
-/* All whole lines; at the end of the file also what stands behind the last line end. */
-static size_t feed(struct ach_check *check, struct span data, bool is_lined, bool is_end)
-{
-    size_t at = 0;
-    while (at < data.n) {
-        size_t rest = data.n - at;
-        const uint8_t *end = is_lined ? memchr(data.p + at, '\n', rest) : NULL;
-        size_t record = ACH_RECORD_SIZE + (check->line == 0 ? ach_mark_size(data) : 0);
-        size_t size = end != NULL ? (size_t)(end - data.p) - at : is_lined ? rest : record;
-        size = size < rest ? size : rest;
-        bool is_whole = end != NULL || (!is_lined && size == record) || is_end || rest >= READ_SIZE;
-        if (!is_whole) {
-            break;
-        }
-        ach_check_line(check, span_of(data.p + at, size));
-        at += size + (end != NULL ? 1 : 0);
-    }
-    return at;
-}
-
 static enum cli_exit check_stream(const struct cli *c, FILE *in, const char *path, struct ach_check *check)
 {
-    struct bytes data = BYTES_NONE;
-    bool is_lined = true;
-    bool is_begun = false;
-    bool is_end = false;
-    while (!is_end) {
-        uint8_t *room = bytes_extend(&data, READ_SIZE);
-        size_t n = fread(room, 1, READ_SIZE, in);
-        data.n -= READ_SIZE - n;
-        is_end = n < READ_SIZE;
-        is_lined = is_begun ? is_lined : ach_has_lines(span_bytes(&data));
-        is_begun = true;
-        size_t taken = feed(check, span_bytes(&data), is_lined, is_end);
-        memmove(data.p, data.p + taken, data.n - taken);
-        data.n -= taken;
+    uint8_t *data = mem_alloc(READ_SIZE);
+    for (size_t n = READ_SIZE; n == READ_SIZE && !check->is_other;) {
+        n = fread(data, 1, READ_SIZE, in);
+        ach_check_feed(check, span_of(data, n));
         progress_add(n);
     }
     ach_check_end(check);
-    bytes_release(&data);
+    mem_free(data);
     return ferror(in) ? cli_fail(c, CLI_FAILED, "%s: %s", name_of(path), strerror(errno)) : CLI_DONE;
 }
 

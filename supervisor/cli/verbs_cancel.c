@@ -10,7 +10,7 @@
 #include "supervisor/cli/each.h"
 #include "supervisor/cli/verbs.h"
 
-#define ENTRIES_MAX (INPUT_SIZE_MAX_BYTES / ACH_RECORD_SIZE)
+#define ENTRIES_MAX ((json_int_t)(INPUT_SIZE_MAX_BYTES / ACH_RECORD_SIZE))
 
 struct cancelling {
     struct cli *cli;

@@ -157,6 +157,10 @@ static enum cli_exit find_newest(struct cli *c, const struct wanted *w, json_t *
     bool enough = w->tail == 0;
     uint64_t page = w->tail < PAGE_ROWS && w->kind == NULL && w->since[0] == '\0' ? w->tail : PAGE_ROWS;
 
+    if (status == CLI_DONE && oldest != UINT64_MAX && json_object_get(document, "last") == NULL) {
+        end = UINT32_MAX; /* A node of 0.1.0 does not say which is the newest. */
+        status = cross_gap(c, w->shard, oldest, &end);
+    }
     json_decref(document);
     *last = end;
     while (status == CLI_DONE && end >= oldest && !enough) {
@@ -481,7 +485,11 @@ enum cli_exit run_events(struct cli *c)
                         "from the newest");
     }
     if (o[OPTION_LIMIT] != NULL && o[OPTION_FROM] == NULL) {
-        return cli_fail(c, CLI_USAGE, "--limit goes with --from; --tail says how many of the newest");
+        if (o[OPTION_TAIL] != NULL || o[OPTION_KIND] != NULL || o[OPTION_SINCE] != NULL) {
+            return cli_fail(c, CLI_USAGE,
+                            "--limit counts from the oldest event; --tail says how many of the newest");
+        }
+        c->args.option[OPTION_FROM] = "0";
     }
     if (o[OPTION_SINCE] != NULL && !since_parse(o[OPTION_SINCE], w.since)) {
         return cli_fail(c, CLI_USAGE, BAD_SINCE, o[OPTION_SINCE]);

@@ -27,10 +27,17 @@ struct shardgate_client {
 };
 
 /* What the structures had in the first version that has sizes: a program has at least these. */
-#define ERROR_SIZE_MIN sizeof(struct shardgate_error)
 #define TRANSFER_SIZE_MIN offsetof(struct shardgate_transfer, check_serial)
 #define RESULT_SIZE_MIN offsetof(struct shardgate_result, window)
 #define TLS_SIZE_MIN offsetof(struct shardgate_tls, token_file)
+
+/* A program written for 0.1.0 leaves struct_size at 0, so its arrays are walked by today's sizes. Before one of
+ * these structures grows, the header must pass its sizes to the library: programs that are already compiled keep these. */
+#define ENDS_WITH(type, member) \
+    (sizeof(type) - offsetof(type, member) - sizeof(((type *)NULL)->member) < _Alignof(type))
+CHECK_STATIC(ENDS_WITH(struct shardgate_transfer, traceparent), "struct_size 0 means this size");
+CHECK_STATIC(ENDS_WITH(struct shardgate_result, stream), "struct_size 0 means this size");
+CHECK_STATIC(ENDS_WITH(struct shardgate_error, text), "it is filled whatever its struct_size");
 
 const char *shardgate_version(void)
 {
@@ -49,7 +56,7 @@ const char *shardgate_err_text(int err)
 
 int public_fail(struct shardgate_error *error, enum sg_err err, const char *text)
 {
-    if (error != NULL && error->struct_size >= ERROR_SIZE_MIN) {
+    if (error != NULL) {
         error->code = (int)err;
         (void)snprintf(error->text, sizeof(error->text), "%s", text);
     }
@@ -248,9 +255,8 @@ static void reject(struct shardgate_result *result, const char *why)
 
 /* Does the program, if its structures are longer, say nothing that this library
  * does not know? */
-static bool is_known(const struct shardgate_transfer *transfers, size_t count)
+static bool is_known(const struct shardgate_transfer *transfers, size_t size, size_t count)
 {
-    size_t size = transfers->struct_size;
     for (size_t i = 0; i < count; i++) {
         const char *at = (const char *)transfers + i * size;
         for (size_t k = sizeof(*transfers); k < size; k++) {
@@ -263,9 +269,9 @@ static bool is_known(const struct shardgate_transfer *transfers, size_t count)
 }
 
 /* What the program and this library both know; the rest is 0. */
-static struct shardgate_transfer take_transfer(const struct shardgate_transfer *transfers, size_t i)
+static struct shardgate_transfer take_transfer(const struct shardgate_transfer *transfers, size_t size,
+                                               size_t i)
 {
-    size_t size = transfers->struct_size;
     struct shardgate_transfer t = {.struct_size = 0};
     memcpy(&t, (const char *)transfers + i * size, size < sizeof(t) ? size : sizeof(t));
     return t;
@@ -283,18 +289,21 @@ static void give_result(char *at, size_t struct_size, const struct shardgate_res
 int shardgate_client_submit(struct shardgate_client *c, const struct shardgate_transfer *transfers,
                             size_t count, struct shardgate_result *results, struct shardgate_error *error)
 {
-    if (count > 0 && (transfers->struct_size < TRANSFER_SIZE_MIN || results->struct_size < RESULT_SIZE_MIN)) {
+    /* A program of 0.1.0 need not initialize its results, so their struct_size means nothing then. */
+    bool has_sizes = count > 0 && transfers->struct_size != 0;
+    size_t transfer_size = has_sizes ? transfers->struct_size : sizeof(*transfers);
+    size_t result_size = has_sizes && results->struct_size != 0 ? results->struct_size : sizeof(*results);
+    if (transfer_size < TRANSFER_SIZE_MIN || result_size < RESULT_SIZE_MIN) {
         return public_fail(error, SG_INVALID,
-                           "struct_size of the first transfer or result is not set: begin with "
+                           "struct_size of the first transfer or result is too small: initialize them with "
                            "SHARDGATE_TRANSFER_INIT and SHARDGATE_RESULT_INIT");
     }
-    if (count > 0 && !is_known(transfers, count)) {
+    if (!is_known(transfers, transfer_size, count)) {
         return public_fail(
             error, SG_INVALID,
             "a transfer says what this version of the library does not know: use the library of the "
             "header that the program was compiled with");
     }
-    size_t result_size = count > 0 ? results->struct_size : 0;
     char *places = (char *)results;
     struct arena a = ARENA_INIT;
     struct transfer *good = mem_zalloc(count, sizeof(*good));
@@ -305,7 +314,7 @@ int shardgate_client_submit(struct shardgate_client *c, const struct shardgate_t
     struct span traceparent = SPAN_NONE;
     for (size_t i = 0; i < count; i++) {
         struct shardgate_result result = {.outcome = SHARDGATE_NONE};
-        struct shardgate_transfer t = take_transfer(transfers, i);
+        struct shardgate_transfer t = take_transfer(transfers, transfer_size, i);
         traceparent = traceparent.n == 0 ? optional(t.traceparent) : traceparent;
         char why[sizeof(result.reason)] = "";
         const char *wrong = convert(&t, &a, &good[good_count], why, sizeof(why));
@@ -321,7 +330,9 @@ int shardgate_client_submit(struct shardgate_client *c, const struct shardgate_t
     for (size_t i = 0; i < good_count; i++) {
         struct shardgate_result result = {
             .outcome = (int)answers[i].outcome, .index = answers[i].index, .held = answers[i].held};
-        (void)span_cstr(answers[i].reason.n > 0 ? answers[i].reason : answers[i].note, result.reason,
+        struct span note =
+            has_sizes ? answers[i].note : SPAN_NONE; /* To a program of 0.1.0, a reason means a rejection. */
+        (void)span_cstr(answers[i].reason.n > 0 ? answers[i].reason : note, result.reason,
                         sizeof(result.reason));
         (void)span_cstr(answers[i].window, result.window, sizeof(result.window));
         if (answers[i].effective_day != 0) {

@@ -6,6 +6,7 @@
 #include "supervisor/base/address.h"
 #include "supervisor/catalog/catalog.h"
 #include "supervisor/config/gateway_yaml.h"
+#include "supervisor/config/legacy.h"
 #include "supervisor/config/log_yaml.h"
 #include "supervisor/config/text_file.h"
 #include "supervisor/config/traces_yaml.h"
@@ -79,7 +80,8 @@ static bool stands_alone(struct yaml_reader *r, size_t line, const struct founde
     if (strcmp(f->peer, other->peer) == 0 || strcmp(f->peer, other->client) == 0) {
         return yaml_fail(r, line, "nodes: %s and %s have the same address %s", other->name, f->name, f->peer);
     }
-    if (strcmp(f->client, other->client) == 0 || strcmp(f->client, other->peer) == 0) {
+    /* Nodes may share their client address: a load balancer, or the same local socket on each machine. */
+    if (strcmp(f->client, other->peer) == 0) {
         return yaml_fail(r, line, "nodes: %s and %s have the same address %s", other->name, f->name,
                          f->client);
     }
@@ -465,7 +467,8 @@ static bool clear_is_meant(struct yaml_reader *r, const struct yaml_node *root, 
     }
     open = open != NULL || c->http[0] == '\0' || is_private(c->http) ? open : c->http;
     c->is_open = open != NULL && c->tls.cert[0] == '\0';
-    return !c->is_open || c->insecure ||
+    c->is_legacy = legacy_is_dir(c->data_dir);
+    return !c->is_open || c->insecure || c->is_legacy ||
            yaml_fail(
                r, root->line,
                "payments would go over the network in clear (%s): 'shardgate init' makes certificates for "
@@ -575,6 +578,14 @@ enum sg_err node_config_load(const char *path, struct node_config *out, char *wh
     (void)snprintf(out->path, sizeof out->path, "%s", path);
     bytes_release(&text);
     return err;
+}
+
+enum sg_err node_config_load_guarded(const char *path, struct node_config *out, char *why, size_t why_size)
+{
+    enum sg_err err = node_config_load(path, out, why, why_size);
+    /* With key_command, anyone who can write the file could run a program. */
+    bool is_tolerated = err == SG_OK && out->is_legacy && out->key_command_count == 0;
+    return err != SG_OK || is_tolerated || text_file_is_guarded(path, why, why_size) ? err : SG_INVALID;
 }
 
 const char *node_config_advertised(const struct node_config *c)

@@ -71,6 +71,7 @@ struct node_config {
     char key_file[ADDRESS_SIZE_MAX + 1];
     char key_command[KEY_COMMAND_WORDS_MAX][ADDRESS_SIZE_MAX + 1];
     size_t key_command_count;
+    bool is_legacy;                  /* 0.1.0 created its data directory (legacy.h). */
     bool insecure;                   /* Connections in clear may leave this machine, on purpose, */
     bool is_open;                    /* and do: an address of this node is not of this machine. */
     char peer[ADDRESS_SIZE_MAX + 1]; /* Own listen address for nodes. */
@@ -95,11 +96,14 @@ struct node_config {
 
 /* SG_NOTFOUND, SG_IO (the file), SG_INVALID: why is one sentence with file and
  * line, what is wrong, what to do. Without tls all addresses must be of this machine, or
- * insecure be set. */
+ * insecure be set, or the data directory be one of 0.1.0. */
 MUST_USE enum sg_err node_config_load(const char *path, struct node_config *out, char *why, size_t why_size);
 /* The same of a text (SG_INVALID); source is what why calls it, as a file's path. */
 MUST_USE enum sg_err node_config_read(const char *source, struct span text, struct node_config *out,
                                       char *why, size_t why_size);
+/* Load the file of a node that is about to run. As node_config_load(), and SG_INVALID if everyone may write the file. */
+MUST_USE enum sg_err node_config_load_guarded(const char *path, struct node_config *out, char *why,
+                                              size_t why_size);
 /* Return this node's client address as its entry under nodes has it, or else the first one that it listens on. */
 const char *node_config_advertised(const struct node_config *c);
 

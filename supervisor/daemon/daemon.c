@@ -10,6 +10,7 @@
 
 #include "proto/base/logger.h"
 #include "proto/base/mem.h"
+#include "supervisor/config/legacy.h"
 #include "supervisor/daemon/audit_copies.h"
 #include "supervisor/daemon/backups.h"
 #include "supervisor/daemon/banks/bank_agent.h"
@@ -317,7 +318,8 @@ static bool node_make(struct daemon *d)
         .sign = on_sign,
         .tracer = tracing_begin(&(struct tracing_options){c->traces.url, c->traces.ca, c->cluster, c->node},
                                 posts_loop(d->posts)),
-        .is_open = c->is_open,
+        .tolerates_places = allowed_tolerates(&d->allowed),
+        .is_legacy = c->is_legacy,
         .spool_dir = d->spool_dir,
         .audit_dir = c->audit_dir,
         .trailing_entries = c->trailing_entries,
@@ -333,6 +335,9 @@ static bool node_make(struct daemon *d)
         .impl = d,
     };
 
+    for (size_t i = 0; i < d->warnings.count; i++) {
+        options.warnings[options.warnings_count++] = d->warnings.rows[i].text;
+    }
     for (size_t i = 0; i < d->lanes_count; i++) {
         options.lanes[i] = (struct lane_seams){.loop = uvloop_seam(d->lanes[i].loop),
                                                .kv = &d->lanes[i].kv,
@@ -411,7 +416,8 @@ static bool daemon_open(struct daemon *d)
     char why[512];
     (void)snprintf(d->spool_dir, sizeof d->spool_dir, "%s/spool", data_dir);
     if (!data_dir_make(data_dir, why, sizeof why) ||
-        !data_dir_is_private(data_dir, d->config->node, why, sizeof why) ||
+        (d->config->is_legacy ? legacy_mark_dir(data_dir, why, sizeof why) != SG_OK
+                              : !data_dir_is_private(data_dir, d->config->node, why, sizeof why)) ||
         !data_dir_make(d->spool_dir, why, sizeof why)) {
         return failed(d, data_dir, why);
     }
@@ -419,6 +425,8 @@ static bool daemon_open(struct daemon *d)
                       d->config->data_dir)) {
         return failed(d, "allowed_dirs", "the working directory cannot be told, or a path is too long");
     }
+    d->allowed.is_legacy = d->config->is_legacy;
+    machine_look_at_safety(d->config, &d->warnings);
     d->bank_node = (struct bank_node){
         .name = d->config->node,
         .secrets_dir = key_source_dir(d->config),

@@ -12,6 +12,7 @@
 #include "supervisor/daemon/peers.h"
 #include "supervisor/daemon/posts/posts.h"
 #include "supervisor/daemon/server.h"
+#include "supervisor/machine/findings.h"
 #include "supervisor/net/uv_loop.h"
 #include "supervisor/node/node.h"
 
@@ -40,6 +41,7 @@ struct daemon {
     struct node *node;
     char spool_dir[PATH_SIZE];
     struct allowed allowed;
+    struct findings warnings; /* What is unsafe in the node's setup, as of its start. */
     struct bank_node bank_node;
     struct certificates certificates; /* With the key tls. */
     struct task renew;

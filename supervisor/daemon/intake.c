@@ -18,6 +18,7 @@
 #include "proto/level.h"
 #include "shard/ach/intake.h"
 #include "supervisor/daemon/intake_places.h"
+#include "supervisor/input/ach_submission.h"
 
 enum ending {
     ENDING_NONE,   /* It goes on. */
@@ -199,7 +200,8 @@ static void find_run(struct work *w)
                      INTAKE_SIZE_MAX_BYTES >> 20);
         x->ending = ENDING_FAILED;
     } else {
-        enum sg_err err = ach_intake_open(&x->payments, &x->text, x->config->intake.lenient, found, x);
+        enum sg_err err = ach_intake_open(&x->payments, (struct ach_content){.all = span_bytes(&x->text)},
+                                          x->config->intake.lenient, found, x);
         x->ending = err == SG_OK ? ENDING_NONE : ENDING_FAILED;
     }
     if (may_grow(x)) {
@@ -327,15 +329,11 @@ static void judge_run(struct work *w)
     struct settings s;
     struct reply r;
     CHECK(reply_decode(span_bytes(&x->settings), &x->arena, &r) == SG_OK); /* It was, on the loop. */
-    json_t *document = json_loadb((const char *)r.json.p, r.json.n, 0, NULL);
-    uint32_t level = (uint32_t)json_integer_value(json_object_get(document, "level"));
-    json_decref(document);
-    if (level < LEVEL_MIN || level > LEVEL_MAX || settings_decode(r.data, &x->arena, &s) != SG_OK) {
+    if (!ach_submission_settings(&r, &x->arena, &s)) {
         x->ending = ENDING_LATER;
         bytes_printf(&x->why, "the shard's leader is of a later version: it can't be judged for it here");
         return;
     }
-    s.level = level;
     if (ach_intake_payments(&x->payments, &s, &x->arena) == SG_OK) {
         piece_run(w);
     }

@@ -10,7 +10,6 @@
 #include "supervisor/daemon/daemon.h"
 #include "shardgate/version.h"
 #include "supervisor/base/memory.h"
-#include "supervisor/config/text_file.h"
 
 #define EXIT_USAGE 2
 
@@ -64,8 +63,7 @@ int main(int argc, char **argv)
     memory_begin();
     memory_keep();
     hash_init();
-    if (!text_file_is_guarded(argv[2], why, sizeof why) ||
-        node_config_load(argv[2], &config, why, sizeof why) != SG_OK) {
+    if (node_config_load_guarded(argv[2], &config, why, sizeof why) != SG_OK) {
         (void)fprintf(stderr, "shardgated: %s\n", why);
         return EXIT_USAGE;
     }

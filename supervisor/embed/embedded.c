@@ -14,7 +14,6 @@
 #include "supervisor/client/door.h"
 #include "supervisor/client/monitor.h"
 #include "supervisor/client/public.h"
-#include "supervisor/config/text_file.h"
 #include "supervisor/daemon/daemon.h"
 #include "supervisor/embed/log_out.h"
 #include "supervisor/embed/raft_names.h"
@@ -263,9 +262,7 @@ static enum sg_err config_take(const struct shardgate_node_options *o, struct no
     if (o->config_text != NULL) {
         return node_config_read("config_text", span_str(o->config_text), out, why, why_size);
     }
-    return text_file_is_guarded(o->config_file, why, why_size)
-               ? node_config_load(o->config_file, out, why, why_size)
-               : SG_REFUSED;
+    return node_config_load_guarded(o->config_file, out, why, why_size);
 }
 
 static void endpoints_take(struct shardgate_node *n, const struct shardgate_node_options *o)

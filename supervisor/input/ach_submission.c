@@ -2,6 +2,19 @@
 
 #include "proto/base/mem.h"
 
+bool ach_submission_settings(const struct reply *r, struct arena *a, struct settings *out)
+{
+    json_t *document = json_loadb(r->json.n == 0 ? "" : (const char *)r->json.p, r->json.n, 0, NULL);
+    const json_t *exact = json_object_get(document, "shard_level");
+    json_int_t level = json_integer_value(exact != NULL ? exact : json_object_get(document, "level"));
+    json_decref(document);
+    if (level < LEVEL_MIN || settings_decode(r->data, a, out) != SG_OK) {
+        return false;
+    }
+    out->level = level < LEVEL_MAX ? (uint32_t)level : LEVEL_MAX;
+    return true;
+}
+
 void ach_submission_begin(struct ach_submission *s, const struct ach_intake *in, struct aba shard,
                           struct arena *a)
 {
@@ -26,9 +39,11 @@ static bool is_over(const struct result *first)
     return first->state != SUBMIT_STATE_NONE && !first->refused;
 }
 
-static void decide_rest(struct ach_submission *s, const struct ach_intake *in, struct arena *a)
+struct result ach_result_of_rest(struct result *first, const struct ach_intake *in, struct arena *a)
 {
-    struct result *first = &s->all.results[0];
+    if ((first->verdict == ACCEPTED || first->verdict == FOLDED) && !is_over(first)) {
+        return (struct result){.verdict = NOT_SENT};
+    }
     struct span reason = span_str("not sent, as the first payment of the file was not taken");
     enum verdict verdict = first->verdict == UNKNOWN ? UNAVAILABLE : first->verdict;
     if (is_over(first)) {
@@ -52,20 +67,30 @@ static void decide_rest(struct ach_submission *s, const struct ach_intake *in, s
             span_str(arena_printf(a, "%.*s (%s, 'shardgate transfers cancel %s')", (int)first->reason.n,
                                   (const char *)first->reason.p, ids, in->id));
     }
-    for (size_t i = 1; i < s->all.list.count; i++) {
-        s->all.results[i] = (struct result){.verdict = verdict, .reason = reason};
-    }
+    return (struct result){.verdict = verdict, .reason = reason};
 }
 
 bool ach_submission_goes_on(struct ach_submission *s, const struct ach_intake *in, struct arena *a)
 {
-    const struct result *first = &s->all.results[0];
-    bool is_taken = first->verdict == ACCEPTED || first->verdict == FOLDED;
-    if (is_taken && !is_over(first)) {
-        return true;
+    s->rest.stop = ach_result_of_rest(&s->all.results[0], in, a);
+    (void)submission_skip(&s->all, &s->rest, 0);
+    return s->rest.stop.verdict == NOT_SENT;
+}
+
+const char *ach_outcome_of(const struct result *first, const size_t counts[VERDICTS])
+{
+    size_t all = 0;
+    for (size_t i = 0; i < VERDICTS; i++) {
+        all += counts[i];
     }
-    decide_rest(s, in, a);
-    return false;
+    size_t taken = counts[ACCEPTED] + counts[FOLDED];
+    return is_over(first)                           ? submit_state_name(first->state)
+           : counts[FOLDED] == all                  ? "folded"
+           : taken == all                           ? "accepted"
+           : taken > 0                              ? "incomplete"
+           : counts[UNKNOWN] > 0                    ? "unknown"
+           : counts[REJECTED] + counts[REFUSED] > 0 ? "refused"
+                                                    : "unavailable";
 }
 
 const char *ach_submission_outcome(const struct ach_submission *s)
@@ -74,14 +99,7 @@ const char *ach_submission_outcome(const struct ach_submission *s)
     for (size_t i = 0; i < s->all.list.count; i++) {
         counts[s->all.results[i].verdict]++;
     }
-    size_t taken = counts[ACCEPTED] + counts[FOLDED];
-    return is_over(&s->all.results[0])              ? submit_state_name(s->all.results[0].state)
-           : counts[FOLDED] == s->all.list.count    ? "folded"
-           : taken == s->all.list.count             ? "accepted"
-           : taken > 0                              ? "incomplete"
-           : counts[UNKNOWN] > 0                    ? "unknown"
-           : counts[REJECTED] + counts[REFUSED] > 0 ? "refused"
-                                                    : "unavailable";
+    return ach_outcome_of(&s->all.results[0], counts);
 }
 
 void ach_submission_release(struct ach_submission *s)

@@ -18,6 +18,9 @@ struct ach_submission {
     struct submit_batch first, rest;
 };
 
+/* Read the leader's answer to REQUEST_SHARDS_SETTINGS into *out, whose texts lie in a. The level is the shard's, or
+ * this program's highest if that is lower. Return false if the settings are of a later version and cannot be read. */
+MUST_USE bool ach_submission_settings(const struct reply *r, struct arena *a, struct settings *out);
 /* in and what lies in a are borrowed for its life. */
 void ach_submission_begin(struct ach_submission *s, const struct ach_intake *in, struct aba shard,
                           struct arena *a);
@@ -28,5 +31,13 @@ MUST_USE bool ach_submission_goes_on(struct ach_submission *s, const struct ach_
 const char *ach_submission_outcome(const struct ach_submission *s);
 /* Also of one that never began. */
 void ach_submission_release(struct ach_submission *s);
+
+/* The same decisions, for a sender that does not hold the whole file. */
+
+/* Return the result that all other payments have because of the first one's, or NOT_SENT if they are to be sent. May
+ * add advice to first->reason. Texts lie in a. */
+struct result ach_result_of_rest(struct result *first, const struct ach_intake *in, struct arena *a);
+/* As ach_submission_outcome(). counts includes the first payment, whose texts are not read. */
+const char *ach_outcome_of(const struct result *first, const size_t counts[VERDICTS]);
 
 #endif

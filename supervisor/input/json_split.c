@@ -86,6 +86,13 @@ static struct span skip_mark(struct span text)
     return has_one ? span_of(text.p + sizeof mark, text.n - sizeof mark) : text;
 }
 
+bool json_split_is_json(struct span text)
+{
+    text = skip_mark(text);
+    size_t at = skip_blanks(text, 0);
+    return at < text.n && (text.p[at] == '{' || text.p[at] == '[');
+}
+
 void json_split_init(struct json_split *s, struct span text)
 {
     text = skip_mark(text);

@@ -26,6 +26,8 @@ struct json_piece {
     const char *fault; /* Why nothing behind this piece can be found; NULL: fine. */
 };
 
+/* Return true if text begins with an object or an array. */
+bool json_split_is_json(struct span text);
 /* Looks at the whole text to tell which form it is, behind a byte order mark if it
  * begins with one. text is borrowed. */
 void json_split_init(struct json_split *s, struct span text);

@@ -176,15 +176,22 @@ size_t submission_take(struct submission *s, struct submit_batch *b, size_t from
                                           : arena_dup(&b->arena, reply->text);
     decide(s, b, from, from + n, verdict, why);
     if (verdict == REFUSED) {
-        decide(s, b, from + n, b->count, REFUSED, why);
-        return b->count;
+        b->stop = (struct result){.verdict = REFUSED, .reason = why};
+    } else if (verdict == UNAVAILABLE || verdict == UNKNOWN) {
+        b->stop =
+            (struct result){.verdict = UNAVAILABLE,
+                            .reason = span_str("not sent, because the shard did not answer an earlier part")};
     }
-    if (verdict == UNAVAILABLE || verdict == UNKNOWN) {
-        decide(s, b, from + n, b->count, UNAVAILABLE,
-               span_str("not sent, because the shard did not answer an earlier part"));
-        return b->count;
+    return submission_skip(s, b, from + n);
+}
+
+size_t submission_skip(struct submission *s, const struct submit_batch *b, size_t from)
+{
+    if (b->stop.verdict == NOT_SENT) {
+        return from;
     }
-    return from + n;
+    decide(s, b, from, b->count, b->stop.verdict, b->stop.reason);
+    return b->count;
 }
 
 void submission_leave(struct submission *s, const struct submit_batch *b, size_t from, const char *why)
@@ -236,14 +243,19 @@ static void result_write(const struct transfer_item *item, const struct result *
     }
 }
 
+json_t *submission_row(const struct transfer_item *item, const struct result *r)
+{
+    struct json_out row = {.tree = json_object()};
+    result_write(item, r, &row);
+    return row.tree;
+}
+
 void submission_rows(const struct submission *s, json_t *rows, size_t counts[VERDICTS])
 {
     for (size_t i = 0; i < s->list.count; i++) {
         CHECK(s->results[i].verdict != NOT_SENT);
         counts[s->results[i].verdict]++;
-        struct json_out row = {.tree = json_object()};
-        result_write(&s->list.items[i], &s->results[i], &row);
-        CHECK(json_array_append_new(rows, row.tree) == 0);
+        CHECK(json_array_append_new(rows, submission_row(&s->list.items[i], &s->results[i])) == 0);
     }
 }
 
@@ -276,7 +288,7 @@ size_t submission_text(const struct submission *s, struct bytes *out)
 
 json_t *submission_document(json_t *rows, const size_t counts[VERDICTS])
 {
-    struct json_out document = {.tree = json_pack("{s:i,s:o}", "v", 1, "results", rows)};
+    struct json_out document = {.tree = json_pack("{s:i,s:o*}", "v", 1, "results", rows)};
     CHECK(document.tree != NULL);
     write_counts(&document, counts);
     return document.tree;

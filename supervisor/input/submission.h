@@ -42,6 +42,8 @@ struct submit_batch {
     const size_t *items; /* Positions in the list. */
     size_t count;
     struct arena arena; /* In which results point to texts. */
+    struct result
+        stop; /* Unless NOT_SENT: nothing more is sent to the shard, and this is the result of the rest. */
 };
 
 /* Rejects the bad ones and puts the others into batches, ascending by routing number. All of it lies in a, but for the
@@ -55,12 +57,16 @@ struct request submission_part(const struct submission *s, const struct submit_b
 size_t submission_take(struct submission *s, struct submit_batch *b, size_t from, size_t n,
                        const struct reply *reply);
 
+/* If the batch is stopped, give its transfers from there on that result. Return where to go on. */
+size_t submission_skip(struct submission *s, const struct submit_batch *b, size_t from);
 /* The batch's transfers from there on are not sent, which is no fault of theirs; why is a constant. */
 void submission_leave(struct submission *s, const struct submit_batch *b, size_t from, const char *why);
 
+/* Return the result of one transfer as a new object. Of item it reads the line, the id and the routing number. */
+json_t *submission_row(const struct transfer_item *item, const struct result *r);
 /* Appends a row for each transfer, in their order, none of which is NOT_SENT, and counts their verdicts. */
 void submission_rows(const struct submission *s, json_t *rows, size_t counts[VERDICTS]);
-/* All of it, with rows (taken). */
+/* All of it, with rows (taken); NULL: the caller prints them. */
 json_t *submission_document(json_t *rows, const size_t counts[VERDICTS]);
 /* Both at once, appended as text. Returns how many were accepted or folded. */
 size_t submission_text(const struct submission *s, struct bytes *out);

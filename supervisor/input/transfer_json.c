@@ -9,6 +9,8 @@
 
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
+#include "shard/ach/form.h"
+#include "supervisor/base/json_size.h"
 #include "supervisor/input/json_plain.h"
 #include "supervisor/input/json_split.h"
 #include "supervisor/base/words.h"
@@ -377,8 +379,19 @@ void transfer_json_read(struct span object, const struct transfer_usual *usual, 
 
     item->transfer = blank;
     item->reason = SPAN_NONE;
+    if (object.n > TRANSFER_JSON_SIZE_MAX_BYTES) {
+        (void)bad(&r, "it is larger than %u MiB: a payment has at most %d addenda and %d bytes of metadata",
+                  TRANSFER_JSON_SIZE_MAX_BYTES >> 20, TRANSFER_ADDENDA_MAX, TRANSFER_METADATA_SIZE_MAX);
+        return;
+    }
     if (read_plain(&r, object)) {
         (void)judge(&r);
+        return;
+    }
+    if (json_has_more_values(object, TRANSFER_JSON_VALUES_MAX)) { /* The keys read so far may name it. */
+        (void)bad(
+            &r, "it has more than %d JSON values: a payment has at most %d addenda and %d bytes of metadata",
+            TRANSFER_JSON_VALUES_MAX, TRANSFER_ADDENDA_MAX, TRANSFER_METADATA_SIZE_MAX);
         return;
     }
     r.has_amount = false;
@@ -398,7 +411,7 @@ void transfer_json_read(struct span object, const struct transfer_usual *usual, 
 
 /* --- The whole text -------------------------------------------------------------------------- */
 
-static struct transfer_item *item_add(struct transfer_list *l)
+struct transfer_item *transfer_list_add(struct transfer_list *l)
 {
     if (l->count == l->room) {
         l->room = l->room == 0 ? 64 : 2 * l->room;
@@ -407,15 +420,9 @@ static struct transfer_item *item_add(struct transfer_list *l)
     return &l->items[l->count++];
 }
 
-/* "101 " and the destination's routing number: a file header record. */
-static bool is_nacha(struct span text)
-{
-    return text.n >= 14 && memcmp(text.p, "101", 3) == 0 && memchr(text.p, '{', text.n) == NULL;
-}
-
 enum sg_err transfer_json_begin(struct span text, struct json_split *split, char *why, size_t why_size)
 {
-    if (is_nacha(text)) {
+    if (ach_form_is_nacha(text)) {
         (void)snprintf(why, why_size, "this is a NACHA file: only JSON is taken in this version");
         return SG_UNSUPPORTED;
     }
@@ -471,7 +478,7 @@ enum sg_err transfer_json_parse(struct span text, const struct transfer_usual *u
             transfer_list_release(out);
             return SG_TOOBIG;
         }
-        read_piece(&piece, usual->routing_number, a, item_add(out));
+        read_piece(&piece, usual->routing_number, a, transfer_list_add(out));
         last = piece.text;
         is_faultless = is_faultless && piece.fault == NULL;
     }

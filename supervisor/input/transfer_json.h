@@ -38,6 +38,8 @@ struct transfer_usual {
 MUST_USE enum sg_err transfer_json_parse(struct span text, const struct transfer_usual *usual,
                                          struct arena *a, struct transfer_list *out, char *why,
                                          size_t why_size);
+/* Append an item that is not initialized. Earlier items may move. */
+struct transfer_item *transfer_list_add(struct transfer_list *l);
 void transfer_list_release(struct transfer_list *l);
 
 /* The same one transfer after the other, for texts that have millions. Errors as above. */

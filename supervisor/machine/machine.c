@@ -14,6 +14,7 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/base/zoneinfo.h"
+#include "supervisor/config/text_file.h"
 #include "supervisor/machine/disk.h"
 #include "supervisor/net/tls.h"
 
@@ -41,8 +42,22 @@ static void nearest(const char *dir, char out[PATH_SIZE])
     }
 }
 
-static void look_at_directory(const char *dir, const char *there, struct findings *out)
+static bool is_shared(const struct stat *st)
 {
+    return (st->st_mode & (S_IWGRP | S_IWOTH)) != 0;
+}
+
+static void warn_of_shared_directory(const char *dir, struct findings *out)
+{
+    findings_add(
+        out, FINDING_WARN, "data directory",
+        "%s: other users can write to the data directory, and so change payments. Run 'chmod 700' on it.",
+        dir);
+}
+
+static void look_at_directory(const struct node_config *c, const char *there, struct findings *out)
+{
+    const char *dir = c->data_dir;
     struct stat st;
 
     if (stat(there, &st) != 0) {
@@ -59,7 +74,9 @@ static void look_at_directory(const char *dir, const char *there, struct finding
             there);
     } else if (strcmp(dir, there) != 0) {
         findings_add(out, FINDING_OK, "data directory", "%s is not there yet, and can be made", dir);
-    } else if ((st.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+    } else if (is_shared(&st) && c->is_legacy) {
+        warn_of_shared_directory(dir, out);
+    } else if (is_shared(&st)) {
         findings_add(out, FINDING_FAIL, "data directory",
                      "%s: others than its owner may write into it, so a node does not start: 'chmod 700' it",
                      dir);
@@ -273,13 +290,35 @@ static void look_at_zones(struct findings *out)
     }
 }
 
-static void look_at_certificate(const struct tls_config *t, struct findings *out)
+static void warn_of_clear(const struct node_config *c, struct findings *out)
 {
+    findings_add(
+        out, FINDING_WARN, "certificate",
+        "payments and passwords cross the network unencrypted, because the node's file %s. 'shardgate init' "
+        "creates certificates for the key tls.",
+        c->insecure ? "says 'insecure: yes'" : "has no tls");
+}
+
+static void look_at_node_file(const struct node_config *c, struct findings *out)
+{
+    char why[FINDING_SIZE];
+    if (!text_file_is_guarded(c->path, why, sizeof why)) {
+        findings_add(out, c->is_legacy ? FINDING_WARN : FINDING_FAIL, "node file", "%s", why);
+    }
+}
+
+static void look_at_certificate(const struct node_config *c, struct findings *out)
+{
+    const struct tls_config *t = &c->tls;
     const struct tls_files files = {
         .cert = t->cert, .key = t->key, .ca = t->ca, .crl = t->crl[0] == '\0' ? NULL : t->crl};
     struct tls_identity *identity = NULL;
     char why[TLS_WHY_SIZE];
 
+    if (c->is_open && !c->insecure) {
+        warn_of_clear(c, out);
+        return;
+    }
     if (t->cert[0] == '\0') {
         findings_add(out, FINDING_OK, "certificate",
                      "none: connections are in clear, as the node's file has no tls");
@@ -307,7 +346,7 @@ void machine_look(const struct node_config *c, struct findings *out)
     char there[PATH_SIZE];
 
     nearest(c->data_dir, there);
-    look_at_directory(c->data_dir, there, out);
+    look_at_directory(c, there, out);
     look_at_file_system(there, out);
     look_at_room(there, out);
     look_at_flushes(there, out);
@@ -316,7 +355,20 @@ void machine_look(const struct node_config *c, struct findings *out)
     look_at_clock(out);
     look_at_limits(c, out);
     look_at_zones(out);
-    look_at_certificate(&c->tls, out);
+    look_at_certificate(c, out);
+    look_at_node_file(c, out);
+}
+
+void machine_look_at_safety(const struct node_config *c, struct findings *out)
+{
+    struct stat st;
+    if (c->is_open) {
+        warn_of_clear(c, out);
+    }
+    if (stat(c->data_dir, &st) == 0 && is_shared(&st)) {
+        warn_of_shared_directory(c->data_dir, out);
+    }
+    look_at_node_file(c, out);
 }
 
 void machine_tell(const void *impl,

@@ -10,7 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "proto/base/mem.h"
+#include "proto/base/check.h"
 #include "supervisor/net/lookup.h"
 
 #define EVERY_INTERFACE "0.0.0.0"
@@ -98,7 +98,7 @@ enum sg_err listen_tcp(const char *text, int *fd, char *why, size_t why_size)
         return err;
     }
     struct addrinfo *found = lookup_numeric(&a);
-    mem_require(found != NULL);
+    CHECK(found != NULL); /* The address is numeric by now. */
     *fd = listen_at(found);
     int problem = *fd < 0 ? errno : 0;
     freeaddrinfo(found);

@@ -4,6 +4,7 @@
  * to every lane and back behind whatever was posted before, so that nothing is on
  * its way between loops when the owner hears that the node has left. */
 #include "proto/base/mem.h"
+#include "supervisor/base/batch_cache.h"
 #include "supervisor/node/node_impl.h"
 
 /* On lane 0. */
@@ -86,6 +87,7 @@ void node_free(struct node *n)
     }
     audit_free(n);
     placing_free(n);
+    batch_cache_free(n->batch_cache);
     for (size_t i = 0; i < n->options.lanes_count; i++) {
         lane_release(&n->lanes[i]);
     }

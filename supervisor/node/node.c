@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "supervisor/base/batch_cache.h"
 #include "supervisor/node/call.h"
 #include "supervisor/node/forming.h"
 #include "supervisor/node/identity.h"
@@ -196,6 +197,7 @@ enum sg_err node_new(const struct node_options *options, struct node **out, char
     }
     node_number_calls(n);
     n->model = catalog_model_new();
+    n->batch_cache = batch_cache_new();
     n->keys = keyring_new();
     if (options->key != NULL) {
         keyring_add(n->keys, KEY_OUTER, options->key);

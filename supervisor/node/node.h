@@ -71,9 +71,13 @@ struct node_options {
     void (*leads)(void *impl, struct aba shard, bool leads);
     /* Who records traces; borrowed. NULL: nobody. */
     const struct tracer *tracer;
-    bool is_open;                   /* It speaks in clear with other machines: status says so. */
-    const char *spool_dir;          /* NULL: memory only. */
-    const char *audit_dir;          /* As in shard_options; borrowed. */
+    /* What is unsafe in its setup, for status; borrowed. */
+    const char *warnings[FINDINGS_MAX];
+    size_t warnings_count;
+    bool is_legacy;        /* 0.1.0 created its data directory, so it delivers through unsafe directories, */
+    bool tolerates_places; /* and takes a drop_dir or staging_dir that place() refuses. */
+    const char *spool_dir; /* NULL: memory only. */
+    const char *audit_dir; /* As in shard_options; borrowed. */
     uint64_t trailing_entries;      /* >= inflight_entries. */
     uint64_t scrub_every_ms;        /* 0: SCRUB_EVERY_MS. */
     unsigned inflight_entries;      /* 0: INFLIGHT_ENTRIES_MAX. */

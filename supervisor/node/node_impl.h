@@ -42,6 +42,7 @@ struct node {
     _Atomic uint64_t own_lane[LANES_MAX]; /* and their groups, for other threads to read. */
     struct relocation relocation;
     struct arena frame_arena;
+    struct batch_cache *batch_cache; /* For the views of its calls. */
     struct task heartbeat;
     struct group *catalog;
     struct catalog_model *model;  /* Never NULL once running. */

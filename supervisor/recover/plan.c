@@ -11,6 +11,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "storage/mem_kv.h"
+#include "supervisor/base/json_size.h"
 #include "supervisor/catalog/catalog.h"
 #include "supervisor/recover/load.h"
 
@@ -382,7 +383,9 @@ enum sg_err plan_make(const struct plan_options *o, json_t **out, char *why, siz
 enum sg_err plan_parse(struct span text, json_t **out, char *why, size_t why_size)
 {
     char digest[2 * DIGEST_SIZE + 1];
-    json_t *plan = json_loadb((const char *)text.p, text.n, 0, NULL);
+    json_t *plan = json_has_more_values(text, PLAN_VALUES_MAX)
+                       ? NULL
+                       : json_loadb((const char *)text.p, text.n, 0, NULL);
     const char *said = json_string_value(json_object_get(plan, "digest"));
     if (said == NULL || json_integer_value(json_object_get(plan, "v")) != PLAN_VERSION) {
         (void)snprintf(why, why_size, "this is no plan of 'shardgate recover plan'");

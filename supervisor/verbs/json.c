@@ -80,6 +80,7 @@ bool call_view_init(struct call *c, struct call_view *v, struct lane *lane, uint
                             .now_ms = loop_wall_ms(lane->loop),
                             .zone = c->node->options.zone,
                             .zone_impl = c->node->options.zone_impl,
+                            .batch_cache = c->node->batch_cache,
                             .node_name = view_node_name,
                             .impl = c->node};
     return true;

@@ -31,6 +31,9 @@ void plan_propose(struct call *c);
 void plan_compare(struct catalog_plan *plan, struct arena *a);
 /* May endpoints and the directory of participants lie where these settings say? false: the call has been answered. */
 MUST_USE bool plan_places_are_good(struct call *c, const struct cluster_settings *wanted);
+/* On a node of 0.1.0, call warn() for each endpoint whose directories a new cluster would refuse, judged by name. */
+void plan_places_warn(const struct node *n, void (*warn)(void *to, const char *endpoint, const char *text),
+                      void *to);
 /* Ends the call with what the plan says, and whether it was applied, at which version. */
 void plan_answer(struct call *c, bool applied, uint64_t version);
 

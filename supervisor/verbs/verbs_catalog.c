@@ -289,13 +289,51 @@ bool plan_places_are_good(struct call *c, const struct cluster_settings *wanted)
         const struct endpoint_settings *e = &wanted->endpoints[i];
         char whose[NAME_SIZE_MAX + 16];
         (void)snprintf(whose, sizeof whose, "endpoint %.*s", (int)e->name.n, (const char *)e->name.p);
-        if (e->kind == ENDPOINT_DIRECTORY && (!place_is_good(c, whose, "drop_dir", e->drop_dir) ||
-                                              !place_is_good(c, whose, "receipt_dir", e->receipt_dir) ||
-                                              !place_is_good(c, whose, "staging_dir", e->staging_dir))) {
+        if (e->kind != ENDPOINT_DIRECTORY) {
+            continue;
+        }
+        bool is_confined = !c->node->options.tolerates_places;
+        if ((is_confined && !place_is_good(c, whose, "drop_dir", e->drop_dir)) ||
+            !place_is_good(c, whose, "receipt_dir", e->receipt_dir) ||
+            (is_confined && !place_is_good(c, whose, "staging_dir", e->staging_dir))) {
             return false;
         }
     }
     return inbound_is_good(c, wanted) && place_is_good(c, "rdfi_directory", "file", wanted->rdfi.file);
+}
+
+static bool lies_inside(struct span path, struct span dir)
+{
+    while (dir.n > 1 && dir.p[dir.n - 1] == '/') {
+        dir.n--;
+    }
+    return path.n > dir.n && path.p[dir.n] == '/' && span_eq(span_of(path.p, dir.n), dir);
+}
+
+void plan_places_warn(const struct node *n, void (*warn)(void *to, const char *endpoint, const char *text),
+                      void *to)
+{
+    const struct node_options *o = &n->options;
+    size_t count = 0;
+    for (size_t i = 0; o->is_legacy && i < n->model->cluster.endpoints_count && count < ENDPOINTS_TOLD_MAX;
+         i++) {
+        const struct endpoint_settings *e = &n->model->cluster.endpoints[i];
+        char name[NAME_SIZE_MAX + 1];
+        char why[640] =
+            "lies inside drop_dir, where the bank may take half-written files: move it beside drop_dir";
+        char text[sizeof why + NAME_SIZE_MAX + 32];
+        if (e->kind != ENDPOINT_DIRECTORY) {
+            continue;
+        }
+        bool is_drop = !o->place(o->impl, e->drop_dir, why, sizeof why);
+        if (is_drop || !o->place(o->impl, e->staging_dir, why, sizeof why) ||
+            lies_inside(e->staging_dir, e->drop_dir)) {
+            (void)snprintf(text, sizeof text, "%s of endpoint %s %s", is_drop ? "drop_dir" : "staging_dir",
+                           span_cstr(e->name, name, sizeof name), why);
+            warn(to, name, text);
+            count++;
+        }
+    }
 }
 
 /* Who may configure does not make himself an admin. */

@@ -172,6 +172,12 @@ static void look_at_key(const struct node *n, json_t *rows)
         text[0] == '\0' ? "this node opens what it has to" : text);
 }
 
+static void warn_of_place(void *rows, const char *endpoint, const char *text)
+{
+    (void)endpoint;
+    add(rows, "WARN", "directories", text);
+}
+
 static void gathered(struct call *c, const struct summary *s)
 {
     struct doctor_look *l = mem_zalloc(1, sizeof *l);
@@ -183,6 +189,7 @@ static void gathered(struct call *c, const struct summary *s)
         look_at_clocks(c->node, l->rows);
         look_at_replicas(s, l->rows);
         look_at_endpoints(c->node, l->rows);
+        plan_places_warn(c->node, warn_of_place, l->rows);
         look_at_key(c->node, l->rows);
     } else {
         add(l->rows, "FAIL", "node",

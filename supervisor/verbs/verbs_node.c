@@ -76,6 +76,22 @@ void verb_nodes_log(struct call *c, struct lane_slot *slot)
 }
 
 /* The configuration as a file: the same form that apply takes. */
+/* The CLI of 0.1.0 refuses the key text, and its users need to apply what they export. */
+static void drop_default_text(struct bytes *yaml)
+{
+    size_t kept = 0;
+    for (size_t at = 0; at < yaml->n;) {
+        const uint8_t *end = memchr(yaml->p + at, '\n', yaml->n - at);
+        size_t size = end != NULL ? (size_t)(end + 1 - (yaml->p + at)) : yaml->n - at;
+        if (!span_is(span_of(yaml->p + at, size), "    text: upper\n")) {
+            memmove(yaml->p + kept, yaml->p + at, size);
+            kept += size;
+        }
+        at += size;
+    }
+    yaml->n = kept;
+}
+
 void verb_export(struct call *c, struct lane_slot *slot)
 {
     struct bytes yaml = BYTES_NONE;
@@ -83,6 +99,9 @@ void verb_export(struct call *c, struct lane_slot *slot)
 
     (void)slot;
     cluster_yaml_print(&c->node->model->cluster, &yaml);
+    if (c->node->options.is_legacy) {
+        drop_default_text(&yaml);
+    }
     r.data = span_bytes(&yaml);
     call_reply(c, &r);
     bytes_release(&yaml);
@@ -436,6 +455,11 @@ static void attention_told(const struct node *n, struct symptoms *list)
     }
 }
 
+static void attention_place(void *list, const char *endpoint, const char *text)
+{
+    attention(list, "insecure", endpoint, text);
+}
+
 static void status_done(struct call *c, const struct summary *s)
 {
     struct node *n = c->node;
@@ -484,11 +508,10 @@ static void status_done(struct call *c, const struct summary *s)
     health = !quorum || n->state != NODE_RUNNING ? "unavailable"
              : json_array_size(list->list) > 0   ? "degraded"
                                                  : "healthy";
-    if (n->options.is_open) { /* As its file wants it: told, and no trouble. */
-        attention(list, "insecure", n->self->name,
-                  "payments and passwords go over the network in clear, as its file says 'insecure: yes': "
-                  "'shardgate init' makes certificates for the key tls");
+    for (size_t i = 0; i < n->options.warnings_count; i++) { /* Warnings do not change the health. */
+        attention(list, "insecure", n->self->name, n->options.warnings[i]);
     }
+    plan_places_warn(n, attention_place, list);
     call_document(c, json_pack("{s:i,s:s,s:s,s:s,s:o,s:{s:I,s:I},s:{s:I,s:I,s:I},s:{s:I,s:I,s:I},s:o}", "v",
                                1, "cluster", n->cluster, "answered_by", n->self->name, "health", health,
                                "nodes", members_json(n), "shards", "total",

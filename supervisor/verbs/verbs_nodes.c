@@ -63,6 +63,18 @@ static void member_place_json(const struct node *n, uint64_t id, json_t *o)
              members_standby_behind(n, id, &behind_ms) ? json_integer(behind_ms) : json_null());
 }
 
+/* A digest of the data directory's identity, which changes with it. The identity itself would help to forge frames. */
+static json_t *identity_json(const struct node *n, const struct node_member *m)
+{
+    char text[2 * IDENTITY_SIZE + 1];
+    if (m->founder != n->self && !m->has_identity) {
+        return json_null();
+    }
+    struct digest digest =
+        digest_of(span_of((m->founder == n->self ? &n->identity : &m->identity)->b, IDENTITY_SIZE));
+    return json_string(hex_text(span_of(digest.b, IDENTITY_SIZE), text));
+}
+
 static json_t *member_json(const struct node *n, size_t i)
 {
     const struct node_member *m = &n->members[i];
@@ -84,6 +96,7 @@ static json_t *member_json(const struct node *n, size_t i)
                           is_self            ? json_integer(0)
                           : m->heard_ms == 0 ? json_null()
                                              : json_integer((json_int_t)(now - m->heard_ms)));
+    view_add(o, "identity", identity_json(n, m));
     view_add(o, "drained", json_boolean(steer_drain_of(n, i + 1) != NULL));
     member_place_json(n, i + 1, o);
     member_formats_json(n, i, o);

@@ -25,9 +25,10 @@ struct view {
     uint64_t term;    /* The one this replica has stored, when there are no live figures; 0: unknown. */
     const struct zone *(*zone)(void *impl, struct span name); /* A time zone by name; impl: zone_impl. */
     void *zone_impl;
-    int64_t now_ms;  /* Wall clock, for what is overdue; 0: nobody can say (offline). */
-    enum sg_err err; /* Set when a function returns NULL. */
-    char why[384];   /* What, why, what to do next. */
+    struct batch_cache *batch_cache; /* The node's; NULL: none (offline). */
+    int64_t now_ms;                  /* Wall clock, for what is overdue; 0: nobody can say (offline). */
+    enum sg_err err;                 /* Set when a function returns NULL. */
+    char why[384];                   /* What, why, what to do next. */
     /* The name of a node id, or NULL. */
     const char *(*node_name)(void *impl, uint64_t id);
     void *impl;

@@ -6,7 +6,7 @@
 #include "shard/ach/check.h"
 #include "supervisor/verbs/view_parts.h"
 
-bool view_ach(const struct view *v, const struct file_row *f, struct arena *a, struct ach_parsed *out)
+static bool view_ach(const struct view *v, const struct file_row *f, struct arena *a, struct ach_parsed *out)
 {
     struct bytes data = BYTES_NONE;
     char why[256] = "";
@@ -22,24 +22,48 @@ bool view_ach(const struct view *v, const struct file_row *f, struct arena *a, s
     return err == SG_OK;
 }
 
-static uint64_t trace_of(const struct ach_parsed_batch *b, uint32_t trace)
+struct batch_starts view_batch_starts(const struct view *v, const struct file_row *f, struct arena *a)
 {
-    return (uint64_t)b->odfi * ((uint64_t)TRACE_SEQUENCE_MAX + 1) + trace;
-}
-
-const struct ach_parsed_batch *view_ach_batch_of(const struct ach_parsed *file, uint32_t trace,
-                                                 uint64_t *trace_number)
-{
-    const struct ach_parsed_batch *found = NULL;
-    /* They ascend from batch to batch: ach_verify() saw to that before the file was sealed. */
-    for (size_t i = 0; i < file->batches_count; i++) {
-        const struct ach_parsed_batch *b = &file->batches[i];
-        if (b->entries_count > 0 && b->entries[0].trace <= trace_of(b, trace)) {
-            found = b;
-            *trace_number = trace_of(b, trace);
+    struct batch_starts starts = {.count = 0};
+    if (v->batch_cache != NULL && batch_cache_get(v->batch_cache, &f->seal.sha256, a, &starts)) {
+        return starts;
+    }
+    struct arena of_file = ARENA_INIT;
+    struct ach_parsed file;
+    (void)view_ach(v, f, &of_file, &file); /* Then it has no batches. */
+    struct batch_start *rows = arena_array(a, file.batches_count, sizeof *rows);
+    for (size_t i = 0; i < file.batches_count; i++) {
+        const struct ach_parsed_batch *b = &file.batches[i];
+        if (b->entries_count > 0) {
+            uint32_t trace = (uint32_t)(b->entries[0].trace % (TRACE_SEQUENCE_MAX + 1));
+            rows[starts.count++] = (struct batch_start){trace, b->odfi, b->number};
         }
     }
-    return found;
+    starts.rows = rows;
+    arena_release(&of_file);
+    if (v->batch_cache != NULL && starts.count > 0) {
+        batch_cache_put(v->batch_cache, &f->seal.sha256, starts);
+    }
+    return starts;
+}
+
+const struct batch_start *view_batch_of(struct batch_starts starts, uint32_t trace, uint64_t *trace_number)
+{
+    size_t low = 0;
+    size_t high = starts.count;
+    while (low < high) { /* ach_verify() saw to their order before the file was sealed. */
+        size_t middle = low + (high - low) / 2;
+        if (starts.rows[middle].trace <= trace) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    if (low == 0) {
+        return NULL;
+    }
+    *trace_number = (uint64_t)starts.rows[low - 1].odfi * (TRACE_SEQUENCE_MAX + 1) + trace;
+    return &starts.rows[low - 1];
 }
 
 /* "261130" as 2026-11-30; what is no day stays as it came. */
@@ -88,7 +112,7 @@ json_t *view_file_batches(const struct view *v, const struct file_row *f)
 
 /* --- Members ------------------------------------------------------------------------------- */
 
-static enum sg_err add_member(struct view *v, const struct ach_parsed *file, uint64_t number, uint64_t seq,
+static enum sg_err add_member(struct view *v, struct batch_starts starts, uint64_t number, uint64_t seq,
                               json_t *list, size_t *size)
 {
     struct arena a = ARENA_INIT;
@@ -101,7 +125,7 @@ static enum sg_err add_member(struct view *v, const struct ach_parsed *file, uin
     struct transfer_row here = row;
     err = err == SG_OK ? state_member(v->rows, number, seq, &a, &here) : err;
     if (err == SG_OK) {
-        const struct ach_parsed_batch *batch = view_ach_batch_of(file, here.trace, &trace);
+        const struct batch_start *batch = view_batch_of(starts, here.trace, &trace);
         json_t *o = view_transfer_row(v, &row, &t);
         view_add(o, "batch", batch == NULL ? json_null() : json_integer(batch->number));
         view_add(o, "trace_number", batch == NULL ? json_null() : view_trace_number(trace));
@@ -116,7 +140,6 @@ json_t *view_members(struct view *v, struct span name, uint64_t after)
 {
     struct arena a = ARENA_INIT;
     struct file_row f;
-    struct ach_parsed file;
     uint64_t *members = NULL;
     size_t count = 0;
     size_t size = 0;
@@ -125,12 +148,23 @@ json_t *view_members(struct view *v, struct span name, uint64_t after)
 
     if (view_file_find(v, name, &a, &f)) {
         uint64_t i = after;
-        enum sg_err err = state_file_members_from(v->rows, f.seal.file, i, &a, &members, &count);
+        enum sg_err err = SG_OK;
+        struct batch_starts starts =
+            view_batch_starts(v, &f, &a); /* Without them the members still have names. */
+        bool is_long = v->batch_cache == NULL && v->limit == 0;
+        size_t rows_min = is_long ? f.seal.totals.entries / LIST_MEMBER_PAGES_MAX : 0;
         list = json_array();
-        (void)view_ach(v, &f, &a, &file); /* Without its bytes they can be named all the same. */
-        while (err == SG_OK && i - after < count && json_array_size(list) < view_limit(v) &&
-               size < LIST_SIZE_SOFT_BYTES) {
-            err = add_member(v, &file, f.seal.file, members[i++ - after], list, &size);
+        while (err == SG_OK && i < f.seal.totals.entries &&
+               (i - after < rows_min || (i - after < view_limit(v) && size < LIST_SIZE_SOFT_BYTES))) {
+            if (count == 0) {
+                err = state_file_members_from(v->rows, f.seal.file, i, &a, &members, &count);
+            }
+            if (err != SG_OK || count == 0) {
+                break;
+            }
+            err = add_member(v, starts, f.seal.file, *members++, list, &size);
+            count--;
+            i++;
         }
         o = err == SG_OK ? view_page("members", json_incref(list), i, i < f.seal.totals.entries) : NULL;
         if (err != SG_OK) {

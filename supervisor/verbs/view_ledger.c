@@ -139,13 +139,16 @@ bool view_day(struct view *v, struct span date, int64_t *from_ms, int64_t *until
 
 static bool ledger_read(struct view *v, int64_t *from_ms, int64_t until_ms, json_t *o)
 {
-    struct ledger_row from, until;
+    struct ledger_row from = {.next_file = 1};
+    struct ledger_row until;
     struct money filed, on_hold;
     bool is_known = false;
     int64_t since_ms = 0;
     enum sg_err err = state_ledger_since(v->rows, &since_ms);
-    *from_ms = since_ms > *from_ms ? since_ms : *from_ms;
-    if (err == SG_OK) {
+    /* The counters go back to the beginning, although single days are known only since since_ms. */
+    bool spans_upgrade = since_ms != 0 && until_ms == INT64_MAX;
+    *from_ms = since_ms > *from_ms && !spans_upgrade ? since_ms : *from_ms;
+    if (err == SG_OK && !spans_upgrade) {
         err = state_ledger_at(v->rows, *from_ms, &from);
     }
     if (err == SG_OK) {
@@ -160,11 +163,12 @@ static bool ledger_read(struct view *v, int64_t *from_ms, int64_t until_ms, json
     if (err != SG_OK) {
         return view_fail(v, err, "the ledger cannot be read");
     }
+    is_known = is_known && !spans_upgrade; /* Level 1 did not count abandoned files apart. */
     struct day_ledger l = ledger_between(&from, &until);
     bool adds_up = is_same(plus(plus(l.before, l.accepted), l.requeued),
                            plus(plus(l.cancelled, l.in_files), l.pending)) &&
                    (!is_known || is_same(filed, l.in_files));
-    view_add(o, "since", since_ms == INT64_MAX ? json_null() : view_time(since_ms));
+    view_add(o, "since", view_time(since_ms));
     view_add(o, "adds_up", json_boolean(adds_up));
     add_money(o, "pending_before", l.before);
     add_money(o, "accepted", l.accepted);
@@ -189,7 +193,7 @@ json_t *view_ledger(struct view *v, struct span date)
         json_decref(o);
         return NULL;
     }
-    view_add(o, "from", from_ms == INT64_MAX ? json_null() : view_time(from_ms));
+    view_add(o, "from", view_time(from_ms));
     view_add(o, "until", until_ms == INT64_MAX ? json_null() : view_time(until_ms));
     return o;
 }

@@ -3,6 +3,7 @@
 #define SUPERVISOR_VERBS_VIEW_PARTS_H
 
 #include "shard/ach/name.h"
+#include "supervisor/base/batch_cache.h"
 #include "supervisor/verbs/view.h"
 
 size_t view_limit(const struct view *v);
@@ -25,14 +26,11 @@ json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, 
 /* By its id; false with v->err. */
 bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct transfer_row *row,
                         struct transfer *t);
-/* The batches of a sealed file, read back from its bytes into the arena (ach_parse_batches()): what the
- * bank is given. false: out has no batches. So it is with a file that tells totals, and where this node
- * has neither the bytes nor what they are made of: v->err is left as it was. */
-bool view_ach(const struct view *v, const struct file_row *f, struct arena *a, struct ach_parsed *out);
-/* The batch that has the payment with this sequence part of a trace number, and the whole number; NULL:
- * there is none. */
-const struct ach_parsed_batch *view_ach_batch_of(const struct ach_parsed *file, uint32_t trace,
-                                                 uint64_t *trace_number);
+/* Return where the file's batches begin, by the bytes that the bank is given; the rows lie in a. There are none for a
+ * file of totals, or if this node has neither the bytes nor what they are made of. Leaves v->err as it was. */
+struct batch_starts view_batch_starts(const struct view *v, const struct file_row *f, struct arena *a);
+/* Return the batch of the payment with this sequence part of a trace number, and set the whole number. NULL: none. */
+const struct batch_start *view_batch_of(struct batch_starts starts, uint32_t trace, uint64_t *trace_number);
 /* The totals of its batches; null: this node can't read its bytes. */
 json_t *view_file_batches(const struct view *v, const struct file_row *f);
 /* "122105270000001" */

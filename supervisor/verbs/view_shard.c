@@ -577,7 +577,9 @@ json_t *view_settings(struct view *v, struct bytes *out)
             settings.originators[i].offset = (struct offset_settings){.account = SPAN_NONE};
         }
         settings_encode(&settings, out);
-        o = json_pack("{s:i,s:I}", "v", 1, "level", (json_int_t)settings.level);
+        /* The CLI of 0.2.0 submits no NACHA file if "level" is above its own. */
+        o = json_pack("{s:i,s:I,s:I}", "v", 1, "level", (json_int_t)(settings.level < 2 ? settings.level : 2),
+                      "shard_level", (json_int_t)settings.level);
         CHECK(o != NULL);
     } else if (err == SG_NOTFOUND) {
         (void)view_fail(v, SG_UNAVAILABLE, "shard %s has no settings yet: try again",

@@ -95,12 +95,8 @@ static enum sg_err add_window(struct view *v, json_t *steps, const struct file_r
 static void add_place(struct view *v, json_t *o, const struct transfer_row *row, const struct file_row *f)
 {
     struct arena a = ARENA_INIT;
-    struct ach_parsed file;
-    const struct ach_parsed_batch *batch = NULL;
     uint64_t trace = 0;
-    if (view_ach(v, f, &a, &file)) {
-        batch = view_ach_batch_of(&file, row->trace, &trace);
-    }
+    const struct batch_start *batch = view_batch_of(view_batch_starts(v, f, &a), row->trace, &trace);
     view_add(o, "file_name", view_text(f->seal.name));
     view_add(o, "file_state", json_string(file_state_text(f)));
     view_add(o, "window", view_window_name(&f->seal.window));

@@ -60,7 +60,10 @@ def attack_forged_frames(s):
     s.payments.go_on()
     same(believed(c), [], "what a stranger was believed")
     same(elections(c), before, "elections")
-    check("identity" not in c.cli("nodes", "list", "--output", "json").stdout, "an identity is shown")
+    for row in c.ask("nodes", "list")["nodes"]:
+        with open(os.path.join(c.node(row["name"]).dir, "lane-0", "data.mdb"), "rb") as f:
+            store = f.read()
+        check(bytes.fromhex(row["identity"]) not in store, "an identity is shown")
 
 
 def attack_connections_that_break(s):

@@ -237,6 +237,7 @@ class Cluster:
         self.watched = []  # Things with a close().
         self.bin = None  # The directory of the CLI, if it is not the one under test.
         self.env = {}  # Added to the CLI's environment.
+        self.user = {}  # As whom the CLI runs, in the words of Popen.
         self.tls = tls
         if tls:
             nodes = ",".join(f"{n.name}={n.peer.partition('//')[2]}" for n in self.nodes)
@@ -340,7 +341,8 @@ class Cluster:
     def init(self, *args, where="pki"):
         """'shardgate init' on this cluster's certificates."""
         done = subprocess.run([program("shardgate", self.bin), "init", where, *args], cwd=self.dir,
-                              env=dict(os.environ, **self.env), capture_output=True, text=True, timeout=60, check=False)
+                              env=dict(os.environ, **self.env), capture_output=True, text=True, timeout=60, check=False,
+                              **self.user)
         check(done.returncode == 0, f"init {args}: {done.stdout}{done.stderr}")
         return done.stdout
 
@@ -354,7 +356,7 @@ class Cluster:
         env["SHARDGATE_CONNECT"] = ",".join(n.client for n in (to or self.running() or self.nodes))
         try:
             return subprocess.run([program("shardgate", programs or self.bin), *map(str, args)], cwd=self.dir, env=env,
-                                  input=given, capture_output=True, text=True, timeout=limit, check=False)
+                                  input=given, capture_output=True, text=True, timeout=limit, check=False, **self.user)
         except subprocess.TimeoutExpired:
             raise Failure(f"shardgate {' '.join(map(str, args))} hung for {limit} s") from None
 

@@ -28,6 +28,10 @@ def replay(old):
     check(not breaks, f"{len(breaks)} answers differ from those of {old.version}")
 
 
+def test_0_1_0():
+    replay(release("0.1.0"))
+
+
 def test_0_2_0():
     replay(release("0.2.0"))
 

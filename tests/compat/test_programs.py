@@ -37,7 +37,7 @@ def test_programs_behave_the_same():
     with Cluster() as c:
         c.start()
         c.apply(settings(A))
-        for old in RELEASES[1:]:
+        for old in RELEASES:
             source = os.path.join(old.frozen, "program.c")
             as_released = compile_program(source, old.prefix(), os.path.join(c.dir, "as-released"))
             recompiled = compile_program(source, today(), os.path.join(c.dir, "recompiled"))
@@ -49,7 +49,7 @@ def test_programs_behave_the_same():
 
 def test_cmake_projects_build():
     """Each release's own example of find_package(), asking for that version."""
-    for old in RELEASES[1:]:
+    for old in RELEASES:
         place = os.path.join(_work.name, old.version)
         old.extract(place, "tests/install")
         source, tree = os.path.join(place, "tests", "install"), os.path.join(place, "build")

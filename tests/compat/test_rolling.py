@@ -5,6 +5,7 @@ replicas must have one digest, and either version must be able to build and uplo
 every accepted payment exactly once.
 """
 
+import datetime
 import hashlib
 import os
 import random
@@ -13,6 +14,7 @@ import threading
 
 from releases import compile_program, release, with_libraries
 
+import plain_ach
 from bank import Bank, Ledger, Thief
 from harness import A, B, BIN, CARRIERS, Cluster, check, main, same, settings, transfers, until
 from test_kills import Client
@@ -152,6 +154,15 @@ def finalize_between_seal_and_upload(c, bank, level):
          [c.ask("files", "show", waiting["id"], "--shard", A)["sha256"]], "the bytes that were sealed")
 
 
+def old_cli_still_works(c, old):
+    c.apply(c.run("export").stdout)
+    if old.level >= 2:  # It judges a NACHA file by the settings and the level that the leader tells.
+        batch = transfers(A, 2)
+        bank = {"routing_number": A, "destination_name": "FABLE BANK", "origin_name": "ACME ANVILS"}
+        text = plain_ach.build(batch, bank, {"acme": ("ACME ANVILS", "1234567890")}, datetime.datetime.now(), "A", 1)
+        same(c.ask("transfers", "submit", "-", "--dry-run", given=text)["files"][0]["outcome"], "right", "a NACHA file")
+
+
 def upgrade(c, old, banks):
     n1, n2, n3 = c.nodes
     send_a_file(c, A, n1)
@@ -159,15 +170,16 @@ def upgrade(c, old, banks):
     change(c, n1, None)
     send_a_file(c, A, n1)
     send_a_file(c, B, n2)
+    c.lead(A, n2)
     all_go_on(c)
     found = c.ask("upgrade", "status", **upgraded(c))
     same(found["level"], old.level, "the level with one of three nodes upgraded")
-    if old.level < found["target"]:
-        same(found["state"], "waits", "the state with one of three nodes upgraded")
-        until("it waits for the other nodes",
-              lambda: "upgrade it first" in c.ask("upgrade", "status", **upgraded(c))["waits_for"])
-        c.run("upgrade", "finalize", status=4, **upgraded(c))
-        check(f"runs version {old.version}" in c.cli("status", **upgraded(c)).stdout, "status reports the older version")
+    same(found["state"], "waits", "the state with one of three nodes upgraded")
+    until("it waits for the other nodes", lambda: "upgrade it first" in c.ask("upgrade", "status", **upgraded(c))["waits_for"])
+    c.run("upgrade", "finalize", status=4, **upgraded(c))
+    check(f"runs version {old.version}" in c.cli("status", **upgraded(c)).stdout, "status reports the older version")
+    events = c.ask("events", A, "--tail", 3, programs=BIN, to=[n2])["events"]
+    same(len(events), 3, "the newest events that today's CLI gets from an old leader")
     victim = random.Random(SEED).choice(c.nodes)
     change(c, victim, victim.bin)
     change(c, n2, None)
@@ -188,6 +200,7 @@ def upgrade(c, old, banks):
     for aba, leader in ((A, n3), (B, n1)):
         send_a_file(c, aba, leader)
     change(c, c.leader(A), None)
+    old_cli_still_works(c, old)
 
 
 def upgrade_under_load(old):

@@ -187,6 +187,8 @@ def differences(then, now, exact, path=()):
     """Yield (path, text) for everything in the release's document that today's lacks or has otherwise."""
     key = path[-1] if path else ""
     exact = exact and key not in PROSE | VOLATILE | TRANSIENT
+    if key == "outcome" and {then, now} == {"TRANSFERRED", "ALREADY_LEADER"}:  # That depends on who led before.
+        return
     if then is None or (now is None and not exact):  # null stands for "not known".
         return
     if type(then) is not type(now) and not {type(then), type(now)} <= {int, float}:

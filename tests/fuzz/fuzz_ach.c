@@ -20,7 +20,7 @@ static void read_all(struct span file)
     char why[256];
     enum sg_err err;
 
-    ach_reader_init(&r, file);
+    ach_reader_init(&r, (struct ach_content){.all = file});
     do {
         err = ach_reader_next(&r, &record, why, sizeof why);
     } while (err == SG_OK);
@@ -85,33 +85,21 @@ static void take_in(struct span file, ach_rule_set forgiven)
 {
     const struct settings *s = ach_sample_settings();
     struct arena a = ARENA_INIT;
-    struct bytes copy = BYTES_NONE;
     struct ach_intake in;
     uint64_t line = 0;
-    bytes_append_span(&copy, file);
-    enum sg_err err = ach_intake_open(&in, &copy, forgiven, note, &line);
+    enum sg_err err = ach_intake_open(&in, (struct ach_content){.all = file}, forgiven, note, &line);
     err = err == SG_OK ? ach_intake_payments(&in, s, &a) : err;
     CHECK((err == SG_OK) == (in.findings_count == 0));
     if (err == SG_OK) {
         build_all(s, &in, &a);
     }
-    bytes_release(&copy);
     arena_release(&a);
-}
-
-static struct span next_line(void *impl)
-{
-    struct span *rest = impl;
-    const uint8_t *end = rest->n == 0 ? NULL : memchr(rest->p, '\n', rest->n);
-    struct span line = span_of(rest->p, end == NULL ? rest->n : (size_t)(end + 1 - rest->p));
-    *rest = line.n == rest->n ? SPAN_NONE : span_of(rest->p + line.n, rest->n - line.n);
-    return line;
 }
 
 /* Entry by entry it is the same file, or has the same fault. tree NULL: it has one. */
 static void walk_beside(struct span file, const struct ach_parsed *tree, const char *fault)
 {
-    struct ach_walk *w = ach_walk_new(next_line, &file);
+    struct ach_walk *w = ach_walk_new((struct ach_content){.all = file});
     const struct ach_parsed_batch *b;
     const struct ach_parsed_entry *e;
     size_t batch = 0;

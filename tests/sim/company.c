@@ -133,18 +133,20 @@ static void copy_read(struct copy *c, const struct settings *settings, struct ar
 {
     struct paper *p = c->paper;
     struct ach_intake in;
-    struct bytes *text = mem_zalloc(1, sizeof *text); /* Payments point into it as long as the run. */
+    struct bytes *text = mem_zalloc(1, sizeof *text);
+    bytes_append_span(text, span_str(c->is_crlf ? "\xef\xbb\xbf" : "")); /* As Windows saves it. */
     for (size_t i = 0; i < p->text.n; i++) {
         if (c->is_crlf && p->text.p[i] == '\n') {
             bytes_append(text, "\r", 1);
         }
         bytes_append(text, &p->text.p[i], 1);
     }
+    bytes_append_span(text, span_str(c->is_crlf ? "\r\n\x1a" : ""));
     /* The level is raised while files are handed in, and only then the setting comes. */
     struct settings first = *settings;
     p->keeps_traces = p->id[0] == '\0' ? settings->shard.keep_traces : p->keeps_traces;
     first.shard.keep_traces = p->keeps_traces;
-    if (ach_intake_open(&in, text, 0, found, p->sim) != SG_OK ||
+    if (ach_intake_open(&in, (struct ach_content){.all = span_bytes(text)}, 0, found, p->sim) != SG_OK ||
         ach_intake_payments(&in, &first, a) != SG_OK || in.count != p->count) {
         sim_fail(p->sim, "I-13", "a good file of %zu payments is read as %zu", p->count, in.count);
     }
@@ -152,6 +154,8 @@ static void copy_read(struct copy *c, const struct settings *settings, struct ar
         paper_name(p, &in.transfers[i], i);
     }
     (void)snprintf(p->id, sizeof p->id, "%s", in.id);
+    bytes_release(text);
+    mem_free(text);
 }
 
 static void copy_send(struct copy *c, size_t from, size_t count);

@@ -1,5 +1,5 @@
 /* Programs of two levels in one cluster. Some nodes begin with an earlier program (one that
- * speaks level 1 only) and change it as people upgrade and go back, until the level is
+ * speaks level 1 only, or in a quarter of the seeds level 2) and change it as people upgrade and go back, until the level is
  * raised. One that goes back after that stops its groups and harms nobody. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -7,15 +7,19 @@
 #include "supervisor/node/node_impl.h"
 #include "tests/sim/check.h"
 
-#define EARLIER_LEVEL 1u
 #define BACK_TOO_LATE 10 /* One change in so many goes back though the level is raised. */
+
+uint32_t levels_earlier(const struct sim *s)
+{
+    return s->plan.earlier != 0 && s->plan.seed % 4 == 3 ? 2 : 1;
+}
 
 bool levels_are_raised(const struct sim *s)
 {
     bool raised = false;
     for (unsigned i = 0; i < s->plan.nodes; i++) {
         const struct sim_host *h = &s->hosts[i];
-        raised = raised || (h->up && h->node != NULL && h->node->model->level.level > EARLIER_LEVEL);
+        raised = raised || (h->up && h->node != NULL && h->node->model->level.level > levels_earlier(s));
     }
     return raised;
 }
@@ -44,7 +48,7 @@ static void change_one(void *arg)
         back = false;
     }
     s->went_back_late = s->went_back_late || (back && levels_are_raised(s));
-    uint32_t level_max = back ? EARLIER_LEVEL : 0;
+    uint32_t level_max = back ? levels_earlier(s) : 0;
     if (h->level_max != level_max && !h->lost) {
         sim_trace(s, h, back ? "goes back to the program before" : "gets the new program", 0, 0);
         h->level_max = level_max;
@@ -81,7 +85,7 @@ static void finalize_some(void *arg)
 void levels_start(struct sim *s)
 {
     for (unsigned i = 0; i < s->plan.nodes; i++) {
-        s->hosts[i].level_max = (s->plan.earlier >> i & 1) != 0 ? EARLIER_LEVEL : 0;
+        s->hosts[i].level_max = (s->plan.earlier >> i & 1) != 0 ? levels_earlier(s) : 0;
     }
     if (s->plan.earlier != 0) {
         (void)sim_at(s, NULL, 3000000 + sim_gap_us(s, s->plan.program_every_ms), change_one, s);

@@ -40,7 +40,9 @@ static struct transfer transfer_make(struct sim *s, struct promise *p)
     t.side = sim_below(s, 3) == 0 ? SIDE_DEBIT : SIDE_CREDIT;
     t.account_type = sim_below(s, 2) == 0 ? ACCOUNT_CHECKING : ACCOUNT_SAVINGS;
     t.rdfi = sim_shard_aba((unsigned)sim_below(s, SIM_SHARDS_MAX));
-    (void)snprintf(text, sizeof text, "%" PRIu64, 1000000 + sim_below(s, 9000000));
+    /* Level 1 sends letters in upper case, and later levels as they came. */
+    (void)snprintf(text, sizeof text, "%s%" PRIu64, s->plan.earlier != 0 ? "ab" : "",
+                   1000000 + sim_below(s, 9000000));
     t.account = dup(text);
     t.amount.n = (int64_t)(1 + sim_below(s, 5000000));
     (void)snprintf(text, sizeof text, "RECEIVER %" PRIu64, p->number);

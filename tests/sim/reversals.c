@@ -5,6 +5,7 @@
  * accepted when it comes again. */
 #include <inttypes.h>
 
+#include "shard/ach/text.h"
 #include "shard/state/state.h"
 #include "tests/sim/sim.h"
 
@@ -46,9 +47,34 @@ void reversals_make(struct sim *s, struct promise *p)
     }
 }
 
+/* The leader fills it in from its original. */
+static bool is_short(const struct promise *p)
+{
+    return p->original != NULL && p->number % 2 == 0;
+}
+
+void reversals_check_sent(struct sim *s, struct promise *p, struct span account)
+{
+    (void)span_cstr(account, p->sent_account, sizeof p->sent_account);
+    /* Level 2 repeats what was submitted. A cluster whose earlier program speaks only level 1 skips it. */
+    if (is_short(p) && levels_earlier(s) == 1 && p->original->sent_account[0] != '\0' &&
+        !span_is(account, p->original->sent_account)) {
+        sim_fail(s, "I-31", "%s goes to account %s, and its original went to %s", p->id, p->sent_account,
+                 p->original->sent_account);
+    }
+}
+
+void reversals_respell(const struct sim *s, const struct promise *p, struct transfer *stored)
+{
+    if (is_short(p) && s->plan.earlier != 0 &&
+        text_cmp_written(stored->account, p->transfer.account, true) == 0) {
+        stored->account = p->transfer.account;
+    }
+}
+
 void reversals_shorten(const struct promise *p, struct transfer *t)
 {
-    if (p->original != NULL && p->number % 2 == 0) {
+    if (is_short(p)) {
         *t = (struct transfer){.id = t->id,
                                .routing_number = t->routing_number,
                                .individual_id = t->individual_id,

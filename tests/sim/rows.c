@@ -428,6 +428,7 @@ static void entry_check(struct sim *s, const struct delivery *d, const struct ac
         return;
     }
     holds_paid(s, p);
+    reversals_check_sent(s, p, e->account);
     if (file != NULL) {
         streams_check_paid(s, p, file, bank);
     }

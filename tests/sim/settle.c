@@ -58,6 +58,7 @@ static void row_settle(struct settling *st, const struct promise *p, const struc
         sim_fail(st->sim, "I-5", "transfer %s is stored as something else", p->id);
     }
     keys_open(st->host, &t, &st->arena);
+    reversals_respell(st->sim, p, &t);
     transfer_encode(&t, &stored);
     if (!span_eq(span_bytes(&stored), span_bytes(&encoded))) {
         sim_fail(st->sim, "I-5", "transfer %s is stored with other content", p->id);

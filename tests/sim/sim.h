@@ -239,10 +239,11 @@ struct promise {
     uint64_t number; /* In its shard, from 1. */
     char id[48];
     char individual_id[16];
-    struct transfer transfer; /* Its texts live as long as the run. */
-    bool bad;                 /* Must be rejected. */
-    bool may_wait;            /* Its effective date may lie ahead. */
-    bool is_register;         /* Of registers.c. */
+    char sent_account[ACCOUNT_SIZE_MAX + 1]; /* As the bank got it last; empty: not yet. */
+    struct transfer transfer;                /* Its texts live as long as the run. */
+    bool bad;                                /* Must be rejected. */
+    bool may_wait;                           /* Its effective date may lie ahead. */
+    bool is_register;                        /* Of registers.c. */
     struct promise *original; /* That it is about (reversals.c), and so may be refused; or NULL. */
     struct promise *prenote;  /* Whose days it waits for; the same. */
     struct paper *paper;      /* The file that it came in, and comes again with (company.c); or NULL. */
@@ -311,6 +312,10 @@ void registers_start(struct sim *s); /* registers.c */
 
 /* A new payment, if the plan wants any, becomes one that takes another back. */
 void reversals_make(struct sim *s, struct promise *p);
+/* The bank got p with this account. */
+void reversals_check_sent(struct sim *s, struct promise *p, struct span account);
+/* The leader may fill in the account as level 1 sent it, which reversals_check_sent() judges. Undo that in stored. */
+void reversals_respell(const struct sim *s, const struct promise *p, struct transfer *stored);
 /* As it is sent: perhaps only with the id of its original. */
 void reversals_shorten(const struct promise *p, struct transfer *t);
 /* At the end, by one replica's rows: nothing is taken back twice, or was never paid. */
@@ -400,7 +405,9 @@ bool rot_is_found(struct sim *s, char *why, size_t why_size);
 void levels_start(struct sim *s);
 /* All get the program that speaks most. */
 void levels_heal(struct sim *s);
-/* Has anybody's catalog left level 1? */
+/* Return the highest level of the earlier program. */
+uint32_t levels_earlier(const struct sim *s);
+/* Has anybody's catalog gone beyond that level? */
 bool levels_are_raised(const struct sim *s);
 /* Catalogs and shards stand at the highest level; asks for it while they don't. */
 bool levels_raised_all(struct sim *s, char *why, size_t why_size);

@@ -60,7 +60,8 @@ static enum sg_err take_by(struct taken *t, struct span file, const char *lenien
     *t = (struct taken){.arena = ARENA_INIT};
     assert_int_equal(ach_leniencies_parse(span_str(lenient), &forgiven, why, sizeof why), SG_OK);
     bytes_append_span(&t->file, file);
-    enum sg_err err = ach_intake_open(&t->in, &t->file, forgiven, note, t);
+    enum sg_err err =
+        ach_intake_open(&t->in, (struct ach_content){.all = span_bytes(&t->file)}, forgiven, note, t);
     err = err == SG_OK ? ach_intake_payments(&t->in, s, &t->arena) : err;
     assert_int_equal(err == SG_OK, t->told[0] == '\0');
     return err;
@@ -141,7 +142,11 @@ static void each_entry_is_a_payment(void **state)
     assert_text(t.in.transfers[3].id, "ach-122105278-2611231305A-4");
     assert_true(ach_intake_is_file(span_str(t.in.id)));
     assert_false(ach_intake_is_file(t.in.transfers[3].id));
-    struct sha256 hash = sha256_of_lines(span_of(golden, SIZE));
+    struct sha256_part records = sha256_begin();
+    for (size_t at = 0; at < SIZE; at += ACH_RECORD_SIZE + 1) {
+        sha256_add(&records, span_of(golden + at, ACH_RECORD_SIZE));
+    }
+    struct sha256 hash = sha256_end(&records);
     (void)snprintf(
         metadata, sizeof metadata,
         "{\"ach_file\":\"ach-122105278-2611231305A\",\"sha256\":\"%s\",\"entries\":4,\"batch\":3,\"trace\":"
@@ -459,19 +464,20 @@ static void short_lines(void **state)
         bytes_printf(&file, "\r\n");
     }
     bytes_printf(&file, "\r\n\r\n");
-    assert_int_equal(take(&t, span_bytes(&file), "blocking"), SG_INVALID);
+    assert_int_equal(take(&t, span_bytes(&file), ""), SG_INVALID);
+    assert_string_equal(t.told, "15:0 blocking");
     drop(&t);
-    assert_int_equal(take(&t, span_bytes(&file), "record-length"), SG_INVALID);
-    assert_string_equal(t.told, "13:0 blocking");
-    drop(&t);
-    assert_int_equal(take(&t, span_bytes(&file), "record-length,blocking"), SG_OK);
+    assert_int_equal(take(&t, span_bytes(&file), "blocking"), SG_OK);
     assert_int_equal(t.in.count, ACH_SAMPLE_TRANSFERS);
     drop(&t);
-    /* Lines that are no records take no more room than they had. */
     assert_int_equal(take(&t, span_str("101\n6\n6\n"), "record-length"), SG_INVALID);
-    assert_int_equal(t.file.n, 8);
     drop(&t);
-    file.n -= 60; /* Cut off in the file control: its totals are not there. */
+    bytes_printf(&file, "9999");
+    assert_int_equal(take(&t, span_bytes(&file), "blocking"), SG_INVALID);
+    drop(&t);
+    assert_int_equal(take(&t, span_bytes(&file), "record-length,blocking"), SG_OK);
+    drop(&t);
+    file.n -= 64; /* Cut off in the file control: its totals are not there. */
     assert_int_equal(take(&t, span_bytes(&file), "record-length,blocking"), SG_INVALID);
     drop(&t);
     bytes_release(&file);

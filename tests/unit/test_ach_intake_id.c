@@ -66,7 +66,8 @@ static void a_file_may_have_a_name(void **state)
     uint64_t place;
     (void)state;
     read_golden(&file);
-    assert_int_equal(ach_intake_open(&in, &file, 0, nothing, NULL), SG_OK);
+    assert_int_equal(ach_intake_open(&in, (struct ach_content){.all = span_bytes(&file)}, 0, nothing, NULL),
+                     SG_OK);
     assert_false(ach_intake_name(&in, span_str("a/b"), span_str("k")));
     assert_false(ach_intake_name(&in, span_str("a"), span_str("k\"")));
     assert_true(ach_intake_name(&in, span_str("f-1"), span_str("customer-7")));
@@ -79,7 +80,8 @@ static void a_file_may_have_a_name(void **state)
     assert_true(span_is(name, "f-1"));
     assert_int_equal(place, 4);
 
-    assert_int_equal(ach_intake_open(&in, &file, 0, nothing, NULL), SG_OK);
+    assert_int_equal(ach_intake_open(&in, (struct ach_content){.all = span_bytes(&file)}, 0, nothing, NULL),
+                     SG_OK);
     assert_int_equal(ach_intake_payments(&in, ach_sample_settings(), &a), SG_OK);
     assert_int_equal(ach_intake_key(in.transfers[3].metadata).n, 0);
     assert_false(ach_intake_is_named(in.transfers[3].id, &name, &place));

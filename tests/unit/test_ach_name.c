@@ -163,8 +163,11 @@ static void test_what_people_bring_in(void **state)
         {"{sequence}{index}", "where {sequence}"},
         {"{sequence}7{window}", "where {sequence}"},
         {"{sequence}{date}-{index}", "where {sequence}"},
-        {"{date}{modifier}#", "letters, digits, '-', '_' and '.' alone"},
-        {"{date}{modifier}(+1)", "letters, digits"},
+        {"{date}{modifier}#", NULL},
+        {"{date}{modifier}({window}{sequence})", NULL},
+        {"{window}{date}{modifier}{sequence}", "where {window}"},
+        {"{date}{modifier}$(x)", "only letters, digits"},
+        {"{date}{modifier};1", "only letters, digits"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {

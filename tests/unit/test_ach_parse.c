@@ -147,11 +147,11 @@ static void test_slips_and_faults(void **state)
         {"some filler", "101 \n9000000\n99999\n", NULL},
         {"something behind", "101 \n9000000\n5200\n", "line 3"},
         {"a second header", "101 \n101 \n", "line 2"},
-        {"a blank line in between", "101 \n\n9000000\n", "line 2"},
+        {"a blank line in between", "101 \n\n9000000\n", NULL},
         {"a line with 95 blanks",
          "101                                                                           "
          "                 \n9000000\n",
-         "line 1, column 95: more than 94"},
+         NULL},
         {"a line with 95 characters",
          "101                                                                        "
          "                   x\n9000000\n",

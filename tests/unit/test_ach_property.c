@@ -458,7 +458,8 @@ static void one_comes_back(struct test_random *r)
     ach_sample_entries(transfers, count, entries);
     count = build(s, entries, count, &file, &totals);
     bytes_append_span(&copy, span_bytes(&file));
-    assert_int_equal(ach_intake_open(&in, &copy, 0, found, NULL), SG_OK);
+    assert_int_equal(ach_intake_open(&in, (struct ach_content){.all = span_bytes(&copy)}, 0, found, NULL),
+                     SG_OK);
     assert_int_equal(ach_intake_payments(&in, s, &a), SG_OK);
     assert_int_equal(in.count, count);
     assert_true(in.debit.n == totals.debit.n && in.credit.n == totals.credit.n);

@@ -65,7 +65,8 @@ CHANGE(zero_description, t->entry_description = span_str("0000"))
 CHANGE(long_description, t->entry_description = span_str("ELEVEN LETT"))
 CHANGE(micro, t->entry_description = span_str("acctverify"); t->amount.n = 99)
 CHANGE(micro_debit, t->entry_description = span_str("ACCTVERIFY"); t->side = SIDE_DEBIT; t->amount.n = 198)
-CHANGE(macro_debit, t->entry_description = span_str("ACCTVERIFY"); t->side = SIDE_DEBIT; t->amount.n = 9999)
+CHANGE(macro_debit, t->entry_description = span_str("ACCTVERIFY"); t->side = SIDE_DEBIT; t->amount.n = 9999;
+       s->level = LEVEL_MICRO_DEBIT)
 CHANGE(macro_debit_once, t->entry_description = span_str("ACCTVERIFY"); t->side = SIDE_DEBIT;
        t->amount.n = 9999; s->level = LEVEL_MICRO_DEBIT - 1)
 CHANGE(macro, t->entry_description = span_str("ACCTVERIFY"); t->amount.n = 100)

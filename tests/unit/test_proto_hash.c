@@ -34,19 +34,6 @@ static void test_published_vectors(void **state)
                         "b0344c61d8db38535ca8afceaf0bf12b881dc200c9833da726e9376c2e32cff7");
 }
 
-static void test_line_ends_are_not_hashed(void **state)
-{
-    static const char *const texts[] = {"abc", "abc\n", "a\r\nbc", "a\nb\nc\n", "\n\r\nabc\r\n\n"};
-    const struct sha256 plain = sha256_of(span_str("abc"));
-    const struct sha256 inside = sha256_of_lines(span_str("a\rbc\n"));
-    (void)state;
-    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
-        const struct sha256 lines = sha256_of_lines(span_str(texts[i]));
-        assert_memory_equal(lines.b, plain.b, SHA256_SIZE);
-    }
-    assert_memory_not_equal(inside.b, plain.b, SHA256_SIZE);
-}
-
 /* As it stands between two parts it can be stored; parts may end anywhere. */
 static void test_sha256_in_parts(void **state)
 {
@@ -180,10 +167,13 @@ static int setup(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_published_vectors),         cmocka_unit_test(test_line_ends_are_not_hashed),
-        cmocka_unit_test(test_sha256_in_parts),           cmocka_unit_test(test_base64),
-        cmocka_unit_test(test_digester_equals_digest_of), cmocka_unit_test(test_digester_lies_anywhere),
-        cmocka_unit_test(test_checksum_is_fixed),         cmocka_unit_test(test_checksum_knows_its_parts),
+        cmocka_unit_test(test_published_vectors),
+        cmocka_unit_test(test_sha256_in_parts),
+        cmocka_unit_test(test_base64),
+        cmocka_unit_test(test_digester_equals_digest_of),
+        cmocka_unit_test(test_digester_lies_anywhere),
+        cmocka_unit_test(test_checksum_is_fixed),
+        cmocka_unit_test(test_checksum_knows_its_parts),
         cmocka_unit_test(test_checksum_sees_every_bit),
     };
     return cmocka_run_group_tests(tests, setup, NULL);

@@ -493,9 +493,9 @@ static unsigned run(uint64_t seed, unsigned outcomes[OUTCOMES], unsigned done[CO
     state_rig_init(&w->a);
     state_rig_init(&w->b);
     step_settings(w);
-    struct command level = {.kind = COMMAND_LEVEL, .level_change = {.to = LEVEL_CIPHER}};
+    struct command level = {.kind = COMMAND_LEVEL, .level_change = {.to = LEVEL_MAX}};
     assert_int_equal(apply(w, &level).err, SG_OK); /* Half of the rest goes by level 1, but for keys. */
-    w->a.level = w->b.level = seed % 2 == 0 ? LEVEL_MAX : LEVEL_MIN;
+    w->a.level = w->b.level = seed % 4 == 0 ? LEVEL_CIPHER : seed % 2 == 0 ? LEVEL_MAX : LEVEL_MIN;
     w->of_keys.state = seed;
     w->of_reversals.state = seed;
     w->of_holds.state = seed;

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "proto/base/hash.h"
 #include "tests/support/cli_run.h"
 
 static enum cli_exit export(struct cli_run *f) {
@@ -84,6 +85,13 @@ static void write_about(const struct cli_run *f, const char *archive, const char
     FILE *file = fopen(path, "we");
     assert_non_null(file);
     assert_true(fputs(text, file) >= 0);
+    assert_int_equal(fclose(file), 0);
+    char hex[2 * SHA256_SIZE + 1];
+    struct sha256 sum = sha256_of(span_str(text));
+    (void)snprintf(path, sizeof path, "%.*s/%s/SHA256SUMS", TEST_DIR_SIZE, f->dir.path, archive);
+    file = fopen(path, "we");
+    assert_non_null(file);
+    assert_true(fprintf(file, "%s  about.json\n", hex_text(span_of(sum.b, SHA256_SIZE), hex)) > 0);
     assert_int_equal(fclose(file), 0);
 }
 

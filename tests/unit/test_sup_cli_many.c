@@ -396,6 +396,14 @@ static void a_drain_is_done_when_the_node_says_so(void **state)
     }
 }
 
+/* The same node under a second address. An answer from an address that two nodes share must name its node. */
+static const char *by_name(const char *address)
+{
+    static char other[64];
+    (void)snprintf(other, sizeof other, "tcp://localhost%s", strrchr(address, ':'));
+    return other;
+}
+
 static const char *its_address;
 static unsigned lists_asked;
 
@@ -403,10 +411,11 @@ static unsigned lists_asked;
 static void answer_by_turns(struct reply *reply, const struct request *request, struct arena *a)
 {
     (void)request;
-    reply->json = span_str(arena_printf(a,
-                                        "{\"nodes\":[{\"name\":\"n1\",\"client\":\"%s\",\"state\":\"%s\"},"
-                                        "{\"name\":\"n2\",\"client\":\"%s\",\"state\":\"up\"}]}",
-                                        its_address, lists_asked++ % 3 == 2 ? "up" : "down", its_address));
+    reply->json =
+        span_str(arena_printf(a,
+                              "{\"nodes\":[{\"name\":\"n1\",\"client\":\"%s\",\"state\":\"%s\"},"
+                              "{\"name\":\"n2\",\"client\":\"%s\",\"state\":\"up\"}]}",
+                              its_address, lists_asked++ % 3 == 2 ? "up" : "down", by_name(its_address)));
 }
 
 static void a_node_is_down_when_nobody_hears_it(void **state)
@@ -424,7 +433,7 @@ static void a_node_is_down_when_nobody_hears_it(void **state)
     (void)snprintf(nodes, sizeof nodes,
                    "{\"nodes\":[{\"name\":\"n1\",\"client\":\"%s\",\"state\":\"down\"},"
                    "{\"name\":\"n2\",\"client\":\"%s\",\"state\":\"up\"}]}",
-                   its_address, its_address);
+                   its_address, by_name(its_address));
     f->json[REQUEST_NODES_LIST] = nodes;
     assert_int_equal(cli_run(f, line), CLI_DONE);
     assert_non_null(strstr(f->output, "n1 does not answer"));
@@ -450,7 +459,7 @@ static void a_slow_node_is_given_no_leaders(void **state)
     char nodes[256];
     (void)snprintf(nodes, sizeof nodes,
                    "{\"nodes\":[{\"name\":\"n1\",\"client\":\"%s\"},{\"name\":\"n2\",\"client\":\"%s\"}]}",
-                   f->node.address, f->node.address);
+                   f->node.address, by_name(f->node.address));
     f->json[REQUEST_NODES_LIST] = nodes;
     f->make[REQUEST_LEADERS] = answer_leaders;
     for (int slow = 0; slow < 2; slow++) {

@@ -492,18 +492,25 @@ static void test_structures_may_grow(void **state)
     assert_non_null(strstr(error.text, "version"));
     assert_int_equal(results[0].r.outcome, 42);
 
-    /* Sizes that were not set. */
+    /* Sizes that no header ever had. */
     t[1].more = NULL;
-    results[0].r.struct_size = 0;
+    results[0].r.struct_size = 4;
     assert_int_equal(shardgate_client_submit(c, &t[0].t, 2, &results[0].r, &error), SHARDGATE_INVALID);
     assert_non_null(strstr(error.text, "SHARDGATE_RESULT_INIT"));
     results[0].r.struct_size = sizeof results[0];
-    t[0].t.struct_size = 0;
-    assert_int_equal(shardgate_client_submit(c, &t[0].t, 2, &results[0].r, &error), SHARDGATE_INVALID);
+    t[0].t.struct_size = 4;
     struct shardgate_error none = {.struct_size = 0, .code = 42};
     assert_int_equal(shardgate_client_submit(c, &t[0].t, 2, &results[0].r, &none), SHARDGATE_INVALID);
-    assert_int_equal(none.code, 42);
+    assert_int_equal(none.code, SHARDGATE_INVALID);
     assert_int_equal(n.requests, 1);
+
+    /* A program of 0.1.0 sets no sizes, and need not initialize its results. */
+    struct shardgate_transfer old[2] = {t[0].t, t[1].t};
+    struct shardgate_result unset[2];
+    old[0].struct_size = old[1].struct_size = 0;
+    memset(unset, 0xff, sizeof unset);
+    assert_int_equal(shardgate_client_submit(c, old, 2, unset, &none), SHARDGATE_OK);
+    assert_int_equal(unset[1].index, 88);
 
     assert_string_equal(shardgate_version(), SHARDGATE_VERSION_TEXT);
     assert_int_equal(shardgate_version_number(), SHARDGATE_VERSION_NUMBER);

@@ -180,11 +180,11 @@ static void goes_up_when_a_person_says_so(void **state)
     assert_true(node_check_has(r->json, "\"state\":\"may be finalized\""));
     r = ask(w, 0, REQUEST_UPGRADE_FINALIZE);
     node_check_ok(r);
-    assert_true(node_check_has(r->json, "\"level\":2,\"finalized\":true"));
+    assert_true(node_check_has(r->json, "\"level\":3,\"finalized\":true"));
     node_world_advance(w, 2000);
-    assert_int_equal(level_of(w, 2), 2);
-    assert_int_equal(shard_level_of(w, ABA_A), 2);
-    assert_int_equal(shard_level_of(w, ABA_B), 2);
+    assert_int_equal(level_of(w, 2), LEVEL_MAX);
+    assert_int_equal(shard_level_of(w, ABA_A), LEVEL_MAX);
+    assert_int_equal(shard_level_of(w, ABA_B), LEVEL_MAX);
     node_check_ok(node_check_submit(w, 1, "after", ABA_A));
     node_check_ok(ask(w, 2, REQUEST_UPGRADE_STATUS));
     node_world_free(w);
@@ -226,7 +226,7 @@ static void goes_up_by_itself_in_time(void **state)
     node_world_advance(w, 3000);
     assert_int_equal(level_of(w, 0), 1);
     node_world_advance(w, 4000);
-    assert_int_equal(level_of(w, 0), 2);
+    assert_int_equal(level_of(w, 0), LEVEL_MAX);
     node_world_free(w);
 }
 
@@ -248,7 +248,7 @@ static void a_lost_directory_keeps_no_level_down(void **state)
     node_check_ok(node_world_verb(w, 0, REQUEST_NODES_REPLACE, 0, lost));
     node_world_advance(w, 20000);
     assert_int_equal(node_state(node_world_node(w, 2)), NODE_RUNNING);
-    assert_int_equal(level_of(w, 2), 2);
+    assert_int_equal(level_of(w, 2), LEVEL_MAX);
     node_check_ok(node_check_submit(w, 2, "back", ABA_A));
     node_world_free(w);
 }
@@ -267,7 +267,7 @@ static void an_old_program_stops_and_says_why(void **state)
     const struct lane_slot *s = node_world_slot(w, 1, ABA_A);
     assert_non_null(strstr(s->why, "speaks levels 1 to 1"));
     assert_null(strstr(s->why, "damaged record"));
-    assert_non_null(strstr(node_world_node(w, 1)->catalog_why, "needs shardgated 0.2.0 or later"));
+    assert_non_null(strstr(node_world_node(w, 1)->catalog_why, "needs shardgated 0.3.0 or later"));
     node_check_ok(node_check_submit(w, 2, "y", ABA_A));
     restart(w, 1, 0);
     s = node_world_slot(w, 1, ABA_A);

@@ -117,7 +117,8 @@ static void tells_what_is_on_hold(void **state)
     (void)view_rig_apply(&s, &c);
     view_rig_begin(&s);
     json_t *o = ledger(&s, "");
-    assert_int_equal(cents(o, "in_files"), 500);
+    json_int_t in_files = cents(o, "in_files");
+    assert_int_equal(figure(o, "in_files", "entries"), ACH_SAMPLE_TRANSFERS + 1); /* Those of level 1, too. */
     assert_int_equal(cents(o, "on_hold"), 0);
     json_decref(o);
     view_rig_end(&s);
@@ -126,7 +127,7 @@ static void tells_what_is_on_hold(void **state)
     (void)view_rig_apply(&s, &c);
     view_rig_begin(&s);
     o = ledger(&s, "");
-    assert_int_equal(cents(o, "in_files"), 500);
+    assert_int_equal(cents(o, "in_files"), in_files);
     assert_int_equal(cents(o, "on_hold"), 500);
     json_decref(o);
     arena_release(&a);

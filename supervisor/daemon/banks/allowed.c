@@ -50,6 +50,7 @@ bool allowed_init(struct allowed *a, const char (*dirs)[ADDRESS_SIZE_MAX + 1], s
         !plain_path(a->working_dir, data_dir, a->data_dir)) {
         return false;
     }
+    a->is_default = count == 0;
     if (count == 0) {
         if (strcmp(a->working_dir, "/") != 0) {
             (void)snprintf(a->dirs[a->count++], PATH_MAX, "%s", a->working_dir);
@@ -63,6 +64,11 @@ bool allowed_init(struct allowed *a, const char (*dirs)[ADDRESS_SIZE_MAX + 1], s
         }
     }
     return true;
+}
+
+bool allowed_tolerates(const struct allowed *a)
+{
+    return a->is_legacy && a->is_default;
 }
 
 void allowed_list(const struct allowed *a, char *out, size_t size)

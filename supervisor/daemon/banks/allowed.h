@@ -19,6 +19,9 @@ struct allowed {
     size_t count;
     char working_dir[PATH_MAX];
     char data_dir[PATH_MAX]; /* Of this node, the same way. */
+    bool is_default;         /* The node's file has no allowed_dirs. */
+    /* Set by the caller for a node of 0.1.0, whose staging_dir may lie in drop_dir, and either in the data directory. */
+    bool is_legacy;
 };
 
 /* From the node's file; dirs are absolute or relative to the working directory.
@@ -29,6 +32,8 @@ MUST_USE bool allowed_init(struct allowed *a, const char (*dirs)[ADDRESS_SIZE_MA
 /* May an endpoint name this directory? By its name alone; does not block. false: why ends a
  * sentence that begins with the path. Any thread. */
 MUST_USE bool allowed_name(const struct allowed *a, struct span path, char *why, size_t why_size);
+/* Return true if drop_dir and staging_dir may lie anywhere: on a node of 0.1.0 whose file has no allowed_dirs. */
+bool allowed_tolerates(const struct allowed *a);
 /* All of them, for people: "/srv, /var/spool". */
 void allowed_list(const struct allowed *a, char *out, size_t size);
 

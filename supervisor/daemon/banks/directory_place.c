@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -63,6 +64,16 @@ static struct above look_above(int dir, const struct stat *wanted, const struct 
     return a;
 }
 
+/* As look_above(), for drop_dir and staging_dir. A node of 0.1.0 keeps using those that it used. */
+static struct above look_above_ours(int dir, const struct stat *wanted, const struct allowed *allowed)
+{
+    struct above a = look_above(dir, wanted, allowed);
+    if (allowed != NULL && allowed->is_legacy) {
+        a = (struct above){.is_allowed = a.is_allowed || allowed_tolerates(allowed)};
+    }
+    return a;
+}
+
 static void say_not_allowed(const struct allowed *allowed, const char *key, char *why, size_t why_size)
 {
     char list[128];
@@ -84,7 +95,8 @@ static void say_data(const char *key, char *why, size_t why_size)
 bool directory_place_is_allowed(const struct allowed *allowed, int dir, const char *key, char *why,
                                 size_t why_size)
 {
-    struct above a = look_above(dir, NULL, allowed);
+    struct above a = strcmp(key, "staging_dir") == 0 ? look_above_ours(dir, NULL, allowed)
+                                                     : look_above(dir, NULL, allowed);
     if (a.is_data) {
         say_data(key, why, why_size);
     } else if (!a.is_allowed) {
@@ -103,8 +115,8 @@ bool directory_places_are_sound(const struct allowed *allowed, int staging, int 
         (void)snprintf(why, why_size, "its directories cannot be looked at");
         return false;
     }
-    of_staging = look_above(staging, &d, allowed);
-    of_drop = look_above(drop, &s, allowed);
+    of_staging = look_above_ours(staging, &d, allowed);
+    of_drop = look_above_ours(drop, &s, allowed);
     if (is_same(&s, &d)) {
         (void)snprintf(why, why_size,
                        "staging_dir is drop_dir under another name: the bank would take files that are half "

@@ -350,6 +350,10 @@ bool gpg_decrypt(const struct endpoint_settings *e, struct span keys, const stru
     }
     if (err == RNP_SUCCESS) {
         bytes_append(out, made, size);
+    } else if (err == RNP_ERROR_WRITE) {
+        (void)snprintf(why, why_size,
+                       "it has more than %u MiB when it is decrypted: ask the bank for smaller files",
+                       INBOUND_SIZE_MAX_BYTES >> 20);
     } else {
         (void)snprintf(why, why_size, "it can't be decrypted with the keys in %.*s: %.140s", (int)keys.n,
                        (const char *)keys.p, is_open ? rnp_result_to_string(err) : g.why);

@@ -42,11 +42,12 @@ struct passage {
     struct line *line;
     struct MHD_Connection *connection;
     char *target;
-    size_t size_max;   /* Of its body. */
-    size_t held_bytes; /* Of body or answer. */
-    bool is_begun;     /* head() was called, */
-    bool is_asked;     /* and request(). */
-    bool is_suspended; /* It waits for us: libmicrohttpd leaves the connection alone. */
+    size_t size_max;        /* Of its body. */
+    size_t held_bytes;      /* Of body or answer. */
+    size_t discarded_bytes; /* Of a body that is refused. */
+    bool is_begun;          /* head() was called, */
+    bool is_asked;          /* and request(). */
+    bool is_suspended;      /* It waits for us: libmicrohttpd leaves the connection alone. */
     bool is_answered;
     struct http_answer answer;
     bool is_stream; /* The answer is what comes, */
@@ -432,8 +433,10 @@ static enum MHD_Result on_request(void *impl, struct MHD_Connection *c, const ch
     }
     if (*size > 0) {
         take(e, data, *size);
+        /* libmicrohttpd cannot answer before a body ends, and this one may never end. */
+        e->discarded_bytes += e->x.trouble != 0 ? *size : 0;
         *size = 0;
-        return MHD_YES;
+        return e->discarded_bytes <= HTTP_DISCARD_MAX_BYTES ? MHD_YES : MHD_NO;
     }
     if (!e->is_answered) {
         CHECK(!e->is_asked);

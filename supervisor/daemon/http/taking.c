@@ -77,14 +77,10 @@ static void judge(struct http_visit *v, const struct reply *r, size_t number)
         http_give_reply(v, r);
         return;
     }
-    json_t *document = json_loadb((const char *)r->json.p, r->json.n, 0, NULL);
-    uint32_t level = (uint32_t)json_integer_value(json_object_get(document, "level"));
-    json_decref(document);
-    if (level < LEVEL_MIN || level > LEVEL_MAX || settings_decode(r->data, &v->arena, &s) != SG_OK) {
+    if (!ach_submission_settings(r, &v->arena, &s)) {
         http_fail(v, SG_UNAVAILABLE, "the shard's leader is of a later version: ask another node");
         return;
     }
-    s.level = level;
     enum sg_err err = ach_intake_payments(&t->intake, &s, &v->arena);
     if (err == SG_OK && t->look != NULL) {
         t->look(v, t, &s);
@@ -108,7 +104,8 @@ void http_taking_begin(struct http_visit *v, struct http_taking *t, struct bytes
     t->until_ms = http_now_ms(v) + (patience_ms != 0 ? patience_ms : HTTP_SUBMIT_MS);
     t->text = *text;
     *text = BYTES_NONE;
-    enum sg_err err = ach_intake_open(&t->intake, &t->text, t->forgiven, view_ach_finding, t->findings);
+    enum sg_err err = ach_intake_open(&t->intake, (struct ach_content){.all = span_bytes(&t->text)},
+                                      t->forgiven, view_ach_finding, t->findings);
     if (err == SG_OK && t->name.n > 0 && t->intake.destination.n != 0 &&
         t->intake.destination.n != t->shard.n) {
         http_taking_find(

@@ -19,7 +19,9 @@
  * Structures may grow at their ends in later versions. Each begins with its
  * struct_size, so that a program and a library of different versions agree on what
  * both know: set it with the _INIT macros, or to sizeof of the structure, also in
- * what the library fills. Of an array the first element's holds for all. */
+ * what the library fills. Of an array the first element's holds for all. A transfer
+ * or result whose struct_size is 0, as in programs written for 0.1.0, is taken to have
+ * the size that it has in this header. */
 #ifndef SHARDGATE_CLIENT_H
 #define SHARDGATE_CLIENT_H
 
@@ -63,8 +65,7 @@ int shardgate_version_number(void);
 struct shardgate_client;
 
 /* Why a call failed. code is an enum shardgate_err; text is one sentence or
- * two: what, why, what to do next; "" when the call succeeded. One whose struct_size
- * was not set is left alone. */
+ * two: what, why, what to do next; "" when the call succeeded. */
 struct shardgate_error {
     size_t struct_size;
     int code;
@@ -189,7 +190,7 @@ void shardgate_client_set_timeout_ms(struct shardgate_client *c, uint32_t timeou
  * that are not SHARDGATE_NONE stand, the others are open; submit those again
  * with the same ids. A transfer whose fields are not even well-formed (a routing
  * number that is none) is SHARDGATE_REJECTED without asking. SHARDGATE_INVALID: a
- * struct_size was not set, or this library is too old for what the transfers say;
+ * struct_size is too small, or this library is too old for what the transfers say;
  * nothing was sent, and the results are as they were. */
 int shardgate_client_submit(struct shardgate_client *c, const struct shardgate_transfer *transfers,
                             size_t count, struct shardgate_result *results, struct shardgate_error *error);
