@@ -11,6 +11,25 @@ else()
     target_link_libraries(test_support INTERFACE PkgConfig::CMOCKA)
 endif()
 
+# Every test that can skip runs through this, which fails it unless allowed-skips.txt gives the reason.
+function(add_unskippable_test name)
+    add_test(NAME ${name} COMMAND python3 ${CMAKE_SOURCE_DIR}/scripts/checks/skips.py ${name} ${ARGN})
+    set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
+endfunction()
+
+# The unit tests that start threads. They run under ThreadSanitizer too, and any other that starts one aborts.
+set(race_tests test_storage_lmdb_faults test_sup_bank_agent test_sup_bank_turns test_sup_cli test_sup_cli_ach test_sup_cli_bundle
+    test_sup_cli_config test_sup_cli_docs test_sup_cli_export test_sup_cli_help test_sup_cli_many test_sup_cli_submit
+    test_sup_cli_submit_ach test_sup_cli_top test_sup_client test_sup_client_doubt test_sup_client_foreign test_sup_client_token
+    test_sup_directory test_sup_door test_sup_embedded test_sup_estimate test_sup_ftp_mean test_sup_gateway test_sup_gather
+    test_sup_gpg test_sup_http test_sup_http_limits test_sup_pace test_sup_peers test_sup_peers_reach test_sup_peers_tls
+    test_sup_pipes test_sup_posts test_sup_program test_sup_server test_sup_server_greedy test_sup_server_rude test_sup_sftp_work
+    test_sup_stream test_sup_ui test_sup_uv_loop test_sup_zoneinfo)
+foreach(name forbidden foreign)
+    add_library(threads_${name} OBJECT EXCLUDE_FROM_ALL support/threads/${name}.c)
+    target_link_libraries(threads_${name} PRIVATE shardgate_flags)
+endforeach()
+
 # A unit test links no more than the part it tests and what stands to its left,
 # so that it can be built while another part is broken. The name says which.
 function(test_libraries source out)
@@ -42,7 +61,11 @@ foreach(source IN LISTS unit_sources)
     set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
     target_compile_definitions(${name} PRIVATE SHARDGATE_TEST_DIR="${CMAKE_SOURCE_DIR}/tests")
     target_link_libraries(${name} PRIVATE shardgate_flags test_support ${libraries})
-    add_test(NAME ${name} COMMAND ${name})
+    if(NOT name IN_LIST race_tests)
+        target_link_libraries(${name} PRIVATE threads_forbidden)
+        target_link_options(${name} PRIVATE LINKER:--wrap=pthread_create)
+    endif()
+    add_unskippable_test(${name} $<TARGET_FILE:${name}>)
     set_tests_properties(${name} PROPERTIES LABELS "unit;quick" TIMEOUT 300)
 endforeach()
 
@@ -83,13 +106,13 @@ foreach(script IN LISTS cluster_scripts)
     else()
         set(interpreter bash)
     endif()
-    add_test(NAME ${name} COMMAND ${interpreter} ${script})
+    add_unskippable_test(${name} ${interpreter} ${script})
     set_tests_properties(${name} PROPERTIES
-        LABELS ${kind} TIMEOUT 300 RESOURCE_LOCK cluster SKIP_RETURN_CODE 77 COST 960
+        LABELS ${kind} TIMEOUT 300 RESOURCE_LOCK cluster COST 960
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir}")
 endforeach()
 # These judge no times and flush little: they run one after the other beside the others, on ports of their own.
-foreach(name verbs documents build inbound inbound_once bank_answers holds keys access gpg names text)
+foreach(name verbs documents build inbound inbound_once bank_answers holds keys access gpg names text installed limits)
     set_tests_properties(cluster_${name} PROPERTIES RESOURCE_LOCK cluster_beside COST 100
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir};SHARDGATE_FIRST_PORT=10000")
 endforeach()
@@ -98,47 +121,54 @@ foreach(name forming failover transfers lag lanes hands upload_kill verbs holds)
     set_property(TEST cluster_${name} APPEND PROPERTY ENVIRONMENT SHARDGATE_HOST=localhost)
 endforeach()
 # Host names once more with the programs of this build, which has ASan and UBSan.
-add_test(NAME cluster_names_asan COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster/test_names.py)
+add_unskippable_test(cluster_names_asan python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster/test_names.py)
 set_tests_properties(cluster_names_asan PROPERTIES LABELS cluster TIMEOUT 300 RESOURCE_LOCK cluster_beside COST 100
     ENVIRONMENT "SHARDGATE_BIN_DIR=${CMAKE_BINARY_DIR}/bin")
+set_tests_properties(cluster_installed PROPERTIES FIXTURES_REQUIRED release_build)
+set_tests_properties(cluster_limits PROPERTIES TIMEOUT 600)
 set_tests_properties(cluster_kills PROPERTIES TIMEOUT 900 COST 1000)
 
 # The promises to users of earlier releases (compat/README.md). Building the releases takes minutes, so it begins early.
 add_test(NAME compat_releases COMMAND nice -n 10 python3 ${CMAKE_CURRENT_SOURCE_DIR}/compat/releases.py)
 set_tests_properties(compat_releases PROPERTIES LABELS compat TIMEOUT 1200 COST 950 FIXTURES_SETUP releases)
-foreach(name frozen programs rolling)
-    add_test(NAME compat_${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/compat/test_${name}.py)
+foreach(name frozen first_release programs rolling)
+    add_unskippable_test(compat_${name} python3 ${CMAKE_CURRENT_SOURCE_DIR}/compat/test_${name}.py)
     set_tests_properties(compat_${name} PROPERTIES LABELS compat TIMEOUT 600 RESOURCE_LOCK cluster_beside COST 100
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir};SHARDGATE_FIRST_PORT=10000")
 endforeach()
 set_tests_properties(compat_rolling PROPERTIES FIXTURES_REQUIRED releases)
 set_tests_properties(compat_programs PROPERTIES FIXTURES_REQUIRED "releases;release_build")
+# The tests compile these themselves. The target gives clang-tidy their compile commands.
+file(GLOB compat_sources CONFIGURE_DEPENDS compat/*/program.c)
+add_library(compat_sources OBJECT EXCLUDE_FROM_ALL ${compat_sources})
+target_include_directories(compat_sources PRIVATE ${CMAKE_SOURCE_DIR}/supervisor/include)
 
 # ThreadSanitizer, over what uses threads: those unit tests and one cluster. Its
 # programs are built in a tree of their own (preset tsan, target races), and only these.
-set(race_tests test_sup_uv_loop test_sup_bank_agent test_sup_sftp_work test_sup_peers test_sup_pipes test_sup_server test_sup_client
-    test_sup_http test_sup_http_limits test_sup_gather test_sup_directory test_sup_zoneinfo test_storage_lmdb_faults)
 if(SHARDGATE_SANITIZE MATCHES "thread")
     add_custom_target(races DEPENDS shardgated shardgate ${race_tests})
+    foreach(name shardgated shardgate ${race_tests})
+        target_link_libraries(${name} PRIVATE threads_foreign)
+    endforeach()
 endif()
 set(tsan_dir ${CMAKE_SOURCE_DIR}/build/tsan)
 set(tsan_options "suppressions=${CMAKE_CURRENT_SOURCE_DIR}/support/tsan.supp")
 foreach(name IN LISTS race_tests)
     string(REGEX REPLACE "^test_" "tsan_" test ${name})
-    add_test(NAME ${test} COMMAND ${tsan_dir}/tests/${name})
+    add_unskippable_test(${test} ${tsan_dir}/tests/${name})
     set_tests_properties(${test} PROPERTIES LABELS tsan TIMEOUT 300 ENVIRONMENT "TSAN_OPTIONS=${tsan_options}")
 endforeach()
-add_test(NAME tsan_cluster COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster/races.py)
+add_unskippable_test(tsan_cluster python3 ${CMAKE_CURRENT_SOURCE_DIR}/cluster/races.py)
 set_tests_properties(tsan_cluster PROPERTIES
-    LABELS tsan TIMEOUT 300 RESOURCE_LOCK cluster SKIP_RETURN_CODE 77
+    LABELS tsan TIMEOUT 300 RESOURCE_LOCK cluster
     ENVIRONMENT "SHARDGATE_BIN_DIR=${tsan_dir}/bin;TSAN_OPTIONS=${tsan_options} halt_on_error=1 second_deadlock_stack=1")
 
-# The page at /ui/ in a browser, where there is one.
+# The page at /ui/ in a browser.
 add_executable(ui_serve ui/serve.c)
 set_target_properties(ui_serve PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
 target_link_libraries(ui_serve PRIVATE shardgate_flags test_support supervisor)
-add_test(NAME ui COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/ui/test_page.py $<TARGET_FILE:ui_serve>)
-set_tests_properties(ui PROPERTIES LABELS ui TIMEOUT 120 SKIP_RETURN_CODE 77)
+add_unskippable_test(ui python3 ${CMAKE_CURRENT_SOURCE_DIR}/ui/test_page.py $<TARGET_FILE:ui_serve>)
+set_tests_properties(ui PROPERTIES LABELS ui TIMEOUT 120)
 
 # Every order of events of the upload protocol, by the program's own table of steps.
 add_test(NAME model_upload COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/model/upload.py)
@@ -156,11 +186,11 @@ set_tests_properties(mutants PROPERTIES LABELS mutants TIMEOUT 1200)
 
 # The checks are tests, too, but for clang's build, which is for the night: tidy tells what clang warns of.
 # tidy takes longest of all processors, so it begins early. What builds is nice to the others.
-foreach(check layers words names sizes syntax unit self format gcc install tidy)
+foreach(check layers words names sizes syntax lint unit self format gcc install tidy)
     add_test(NAME check_${check} COMMAND nice -n 10 ${CMAKE_SOURCE_DIR}/scripts/check ${check})
     set_tests_properties(check_${check} PROPERTIES LABELS check TIMEOUT 1200)
 endforeach()
-foreach(check layers words names sizes syntax unit self format)
+foreach(check layers words names sizes syntax lint unit self format)
     set_tests_properties(check_${check} PROPERTIES LABELS "check;quick")
 endforeach()
 set_tests_properties(check_gcc PROPERTIES FIXTURES_SETUP release_build COST 940)

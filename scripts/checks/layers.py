@@ -116,7 +116,7 @@ THIRD_PARTY = [
 
 PURE = """assert ctype errno float inttypes iso646 limits locale math setjmp stdalign stdarg
     stdatomic stdbool stddef stdint stdio stdlib stdnoreturn string strings endian""".split()
-SYSTEM = """arpa/inet dirent fcntl fnmatch getopt grp libgen linux/fs linux/magic malloc netdb netinet/in netinet/tcp poll pthread pwd
+SYSTEM = """arpa/inet dirent dlfcn fcntl fnmatch getopt grp libgen linux/fs linux/magic malloc netdb netinet/in netinet/tcp poll pthread pwd
     sched semaphore signal sys/epoll sys/eventfd sys/file sys/ioctl sys/mman sys/pidfd sys/prctl sys/random sys/resource
     sys/mount sys/socket sys/stat sys/statvfs sys/syscall sys/sysinfo sys/sysmacros sys/time sys/timerfd sys/timex sys/types sys/uio sys/un sys/vfs sys/wait
     sysexits syslog termios threads time ucontext unistd""".split()

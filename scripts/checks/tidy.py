@@ -6,7 +6,8 @@ the configuration changes.
 usage: tidy.py BUILD_DIRECTORY [NODES]
 
 NODES bounds how many states of a function the path-sensitive analysis looks at. That analysis
-is nearly all of the time; without a bound it takes five times as long. With a bound tests are left out, too.
+is nearly all of the time; without a bound it takes five times as long. With a bound, the tests that
+unlinted.txt names are left out, too.
 """
 
 import concurrent.futures
@@ -16,6 +17,9 @@ import os
 import shlex
 import subprocess
 import sys
+
+import lint
+import source
 
 
 def preprocessed(command):
@@ -58,14 +62,16 @@ def main():
         configuration = file.read()
     with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as file:
         commands = json.load(file)
+    old = lint.exempt()
+    unbuilt = set(source.files(root, [".c"])) - {os.path.relpath(c["file"], root) for c in commands} - old
     if options:
-        inside = os.path.join(root, "tests", "")
-        commands = [c for c in commands if not os.path.join(c["directory"], c["file"]).startswith(inside)]
+        commands = [c for c in commands if os.path.relpath(c["file"], root) not in old]
     # Generated code is not ours to tidy.
     ours = [c for c in commands if not os.path.relpath(c["file"], root).startswith("build/")]
     with concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool:
         results = list(pool.map(lambda c: examine(build, stamps, configuration, options, c), ours))
     complaints = [text for text in results if text]
+    complaints += [f"{name}: no target compiles it, so it cannot be checked\n" for name in sorted(unbuilt)]
     print("".join(complaints), end="")
     sys.exit(1 if complaints else 0)
 

@@ -159,7 +159,7 @@ SIZES = [
      "a function of 71 lines"),
     ("a comment above does not count", {"a.c": "/* Why. */\n" + function(70)}, None),
     ("a table is no function", {"a.c": "int a[] = {\n" + "    1,\n" * 100 + "};\n"}, None),
-    ("a file at the limit", {"a.c": "\n" * 1000}, None),
+    ("a file that needs no warning", {"a.c": "\n" * 600}, None),
     ("a file over the limit", {"a.c": "\n" * 1001}, "1001 lines"),
     ("a script counts, too", {"tool": "#!/usr/bin/env bash\n" + "\n" * 1000}, "1001 lines"),
     ("an input of a fuzz corpus is no script", {"tests/fuzz/corpus/ach/x": "#!\udcff" + "\n" * 700}, None),
@@ -264,9 +264,36 @@ class Checks(unittest.TestCase):
 
     def test_sizes(self):
         self.rows("sizes", SIZES, {})
+        with Tree({"a.c": "\n" * 1000}) as tree:
+            status, output = tree.run(sys.executable, os.path.join(ROOT, "scripts", "checks", "sizes.py"))
+            self.assertEqual(status, 0)
+            self.assertIn("a.c: warning: 1000 lines", output)
 
     def test_syntax(self):
         self.rows("syntax", SYNTAX, {})
+
+    def test_lint(self):
+        old = "scripts/checks/unlinted.txt"
+        self.rows("lint", [
+            ("typed and clean", {"a.py": "def f(a: int) -> int:\n    return a\n"}, None),
+            ("an unused import in a test", {"tests/a.py": "import os\n"}, "F401"),
+            ("a script without an extension", {"run": "#!/usr/bin/env python3\nimport os\n"}, "F401"),
+            ("a test needs no types", {"tests/a.py": "def f(a):\n    return a\n"}, None),
+            ("source needs types", {"a.py": "def f(a):\n    return a\n"}, "no-untyped-def"),
+            ("an old file", {"a.py": "import os\n", old: "a.py\n"}, None),
+            ("an old file that was moved", {"b.py": "", old: "a.py\n"}, "a.py does not exist"),
+        ], {})
+
+    def test_skips(self):
+        script = os.path.join(ROOT, "scripts", "checks", "skips.py")
+        mount = "echo 'skipped test_a: may not mount a tmpfs'"
+        for test, command, expected in (
+                ("cluster_x", "echo ok", 0), ("cluster_x", "exit 3", 1), ("cluster_x", "kill -9 $$", 1),
+                ("cluster_x", "exit 77", 1), ("cluster_x", "echo 'ok test_a'; echo 'skipped test_b: no chromium'", 1),
+                ("test_x", "echo '[  SKIPPED ] test_a'", 1), ("test_sup_directory", "echo '[  SKIPPED ] test_full_disk'", 77),
+                ("cluster_x", mount, 77), ("cluster_x", mount + "; exit 1", 1), ("compat_frozen", mount, 1)):
+            with self.subTest(command), Tree({}) as tree:
+                self.assertEqual(tree.run(sys.executable, script, test, "sh", "-c", command)[0], expected)
 
     def test_format(self):
         with open(os.path.join(ROOT, ".clang-format"), encoding="utf-8") as file:

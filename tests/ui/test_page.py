@@ -12,7 +12,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "tests", "cluster"))
 
 from generated import install  # noqa: E402
-from harness import Skip, main, same  # noqa: E402
+from harness import check, main, same  # noqa: E402
 
 SERVE = sys.argv.pop(1)
 DIR = os.path.join(ROOT, "build", "ui")
@@ -26,8 +26,7 @@ def serve(count):
 
 def test_views():
     chromium = shutil.which("chromium")
-    if chromium is None:
-        raise Skip("no chromium here: Debian has it in the package of that name")
+    check(chromium, "chromium is missing. Run scripts/deps.")
     install(os.path.join(ROOT, "tests", "ui"), DIR)
     shutil.copy(os.path.join(ROOT, "tests", "ui", "look.mjs"), DIR)
     servers = [serve(3), serve(1000)]

@@ -36,7 +36,7 @@ struct receiver {
     unsigned port;
     pthread_t thread;
     struct uvloop *clock; /* Only that. */
-    atomic_uint connections;
+    atomic_uint connections, rounds;
     char request[8192]; /* The last, whole. */
 };
 
@@ -65,6 +65,11 @@ static bool read_request(struct receiver *r, int fd)
         if (length != NULL && n >= (size_t)(end + 4 - r->request) + strtoul(length + 16, NULL, 10)) {
             return true;
         }
+        char first;
+        if (recv(fd, &first, 1, MSG_PEEK) <= 0) {
+            return false;
+        }
+        (void)atomic_load(&r->rounds); /* The test has finished with the last request. */
         ssize_t got = recv(fd, r->request + n, sizeof r->request - 1 - n, 0);
         if (got <= 0) {
             return false;
@@ -238,6 +243,7 @@ static struct post post_to(const struct hook_way *to)
 
 static void send_all(struct sender *s, struct post *posts, size_t count)
 {
+    s->receiver.rounds++;
     s->sent = posts;
     s->sent_count = s->open_count = count;
     s->task.run = on_send;
