@@ -289,10 +289,21 @@ static void tell_length(struct ach_check *c, const struct ach_line *line)
                    ACH_RECORD_SIZE);
     if (line->record.n == 0 || line->record.n == ACH_RECORD_SIZE) {
         check_tell_harmless(c, ACH_RULE_LENGTH, 0, text);
-    } else {
-        check_tell(c, ACH_RULE_LENGTH, 0, "%s", text);
-        c->is_cut = true;
+        return;
     }
+    size_t odd = 0;
+    while (odd < line->record.n && line->record.p[odd] >= ' ' && line->record.p[odd] <= '~') {
+        odd++;
+    }
+    if (odd < line->record.n) {
+        check_tell(c, ACH_RULE_LENGTH, 0,
+                   "%s; column %zu is not printable ASCII, and an accented letter counts twice", text,
+                   odd + 1);
+    } else {
+        check_tell(c, ACH_RULE_LENGTH, 0, "%s%s", text,
+                   c->place == ACH_BEHIND ? "; only lines of nines may follow the file control" : "");
+    }
+    c->is_cut = true;
 }
 
 static void line_look(struct ach_check *c, const struct ach_line *line)
@@ -306,7 +317,9 @@ static void line_look(struct ach_check *c, const struct ach_line *line)
     if (line->deviations != 0) {
         tell_deviations(c, line);
     }
-    if (line->record.n > 0 && c->records_count++ == 0) {
+    bool is_trailer = c->place == ACH_BEHIND && line->record.n > 0 && line->record.n != ACH_RECORD_SIZE &&
+                      line->record.p[0] != '9'; /* Part of no block. */
+    if (line->record.n > 0 && !is_trailer && c->records_count++ == 0) {
         first_record(c, line->record);
     }
     if (c->is_other) {

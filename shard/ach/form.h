@@ -55,6 +55,12 @@ struct ach_form {
  * next call. is_last says that the file ends with *data. */
 bool ach_form_next(struct ach_form *f, struct span *data, bool is_last, struct ach_line *out);
 
+/* Return how much of a line has been read without finding its end. */
+static inline uint64_t ach_form_partial_size(const struct ach_form *f)
+{
+    return f->size;
+}
+
 /* Return true if the first record of this file begins as a file header does. */
 bool ach_form_is_nacha(struct span file);
 

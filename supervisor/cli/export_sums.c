@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "proto/base/mem.h"
 #include "supervisor/cli/export_out.h"
@@ -49,7 +50,8 @@ static bool matches(const struct export_sums *s, const char *path, const char *w
     if (f == NULL) {
         return damaged(s, path, strerror(errno), why, why_size);
     }
-    bool is_read = export_hash_file(f, &found);
+    struct stat st;
+    bool is_read = fstat(fileno(f), &st) == 0 && S_ISREG(st.st_mode) && export_hash_file(f, &found);
     (void)fclose(f);
     if (!is_read) {
         return damaged(s, path, "it cannot be read", why, why_size);

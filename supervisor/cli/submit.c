@@ -114,6 +114,7 @@ static enum cli_exit submit(struct cli *c, struct input *input, struct aba shard
         return cli_fail(c, CLI_FAILED, "%s: %s", input->name, why);
     }
     s.stopped = json_object();
+    report.results = submit_results_new();
     progress_begin(PROGRESS_PAYMENTS, 0);
     while (err == SG_OK && read_part(&s)) {
         if (s.batches_count > 0 && !s.is_connected) {
@@ -130,6 +131,7 @@ static enum cli_exit submit(struct cli *c, struct input *input, struct aba shard
     json_decref(s.stopped);
     enum cli_exit status = err == SG_OK ? answer(c, input->name, &report) : cli_fail_err(c, err, reply.text);
     submit_report_release(&report);
+    submit_results_free(report.results);
     return status;
 }
 

@@ -17,11 +17,16 @@ bool submit_is_ach(const char *path, struct span text);
 
 /* --- What is told (submit_answer.c) ----------------------------------------------------- */
 
+/* Holds the rows of all reports of a command, in bounded memory. Reports may be added to from several threads. */
+struct submit_results;
+struct submit_results *submit_results_new(void);
+void submit_results_free(struct submit_results *results);
+
 /* The results of one input, of any size. They are printed after all payments are sent, so that a reader that stops
- * cannot leave a file half submitted. Initialize it with zeros, and release it. */
+ * cannot leave a file half submitted. Set results, leave the rest zero, and release it. */
 struct submit_report {
-    struct spool *parts; /* NULL until a part is added. */
-    bool is_lost;        /* A part could not be written. */
+    struct submit_results *results;
+    struct bytes places; /* Of its parts in results. */
     size_t counts[VERDICTS];
     bool has_unpaid; /* A payment was canceled before, or is in a file that was abandoned. */
     bool has_reasons;

@@ -20,6 +20,7 @@ struct ach_file {
     struct result first; /* Of the first payment, without its texts. NOT_SENT: none was sent. */
     const char *path;
     struct input input;
+    size_t part_max; /* Payments that it holds in memory at once. */
     struct arena arena;
     ach_rule_set forgiven;
     struct aba shard;
@@ -108,8 +109,7 @@ static void send_payments(struct ach_file *f)
     struct result stop = {.verdict = NOT_SENT};
     progress_more(f->intake.count);
     cli_renew_time(f->cli);
-    for (bool is_first = true; read_part(payments, is_first ? 1 : REQUEST_TRANSFERS_MAX, &a, &part);
-         is_first = false) {
+    for (bool is_first = true; read_part(payments, is_first ? 1 : f->part_max, &a, &part); is_first = false) {
         struct submit_batch *batch;
         size_t batches_count;
         submission_group(&part, &a, &batch, &batches_count);
@@ -160,6 +160,27 @@ static void take_file(void *impl, size_t i)
     }
     if (f->status == CLI_DONE && c->args.option[OPTION_DRY_RUN] == NULL) {
         send_payments(f);
+    }
+}
+
+/* Only the files that are being sent take memory. The first one is open already. */
+static void take_files(struct cli *c, struct ach_file *files, size_t count)
+{
+    size_t findings_count = 0;
+    for (size_t from = 0; from < count; from += SUBMIT_SHARDS_INFLIGHT_MAX) {
+        size_t end = count - from < SUBMIT_SHARDS_INFLIGHT_MAX ? count : from + SUBMIT_SHARDS_INFLIGHT_MAX;
+        for (size_t i = from > 0 ? from : 1; i < end; i++) {
+            files[i].status = input_open_copy(c, files[i].path, &files[i].input);
+        }
+        cli_each(c, end - from, SUBMIT_SHARDS_INFLIGHT_MAX, take_file, files + from);
+        for (size_t i = from; i < end; i++) {
+            json_t *findings = files[i].findings;
+            input_close(&files[i].input);
+            while (findings_count >= SUBMIT_REASONS_MAX && json_array_size(findings) > 1) {
+                CHECK(json_array_remove(findings, json_array_size(findings) - 1) == 0);
+            }
+            findings_count += json_array_size(findings);
+        }
     }
 }
 
@@ -257,6 +278,7 @@ enum cli_exit submit_ach(struct cli *c, const char *const *paths, size_t count, 
 {
     const char *lenient = c->args.option[OPTION_LENIENT];
     struct ach_file *files = mem_zalloc(count, sizeof *files);
+    struct submit_results *results = submit_results_new();
     struct aba shard = {0};
     struct reply reply;
     ach_rule_set forgiven = 0;
@@ -273,20 +295,20 @@ enum cli_exit submit_ach(struct cli *c, const char *const *paths, size_t count, 
         status = cli_fail_err(c, reply.err, reply.text);
     }
     for (size_t i = 0; i < count; i++) {
-        files[i] = (struct ach_file){.cli = c,
-                                     .path = paths[i],
-                                     .arena = ARENA_INIT,
-                                     .forgiven = forgiven,
-                                     .shard = shard,
-                                     .findings = json_array()};
+        files[i] =
+            (struct ach_file){.cli = c,
+                              .path = paths[i],
+                              .arena = ARENA_INIT,
+                              .report = {.results = results},
+                              .part_max = count == 1 ? REQUEST_TRANSFERS_MAX : REQUEST_TRANSFERS_MAX / 5,
+                              .forgiven = forgiven,
+                              .shard = shard,
+                              .findings = json_array()};
     }
     files[0].input = *first;
-    for (size_t i = 1; status == CLI_DONE && i < count; i++) { /* The first was read to see what it is. */
-        files[i].status = input_open_copy(c, paths[i], &files[i].input);
-    }
     if (status == CLI_DONE) {
         progress_begin(PROGRESS_PAYMENTS, 0);
-        cli_each(c, count, SUBMIT_SHARDS_INFLIGHT_MAX, take_file, files);
+        take_files(c, files, count);
         progress_end();
         status = answer(c, files, count);
     }
@@ -296,6 +318,7 @@ enum cli_exit submit_ach(struct cli *c, const char *const *paths, size_t count, 
         input_close(&files[i].input);
         json_decref(files[i].findings);
     }
+    submit_results_free(results);
     mem_free(files);
     return status;
 }

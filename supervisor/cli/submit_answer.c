@@ -1,9 +1,11 @@
 /* The answer of transfers submit. */
 #include "supervisor/cli/submit.h"
 
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/base/mem.h"
 #include "proto/rows.h"
 #include "supervisor/cli/scratch.h"
 #include "supervisor/cli/verbs.h"
@@ -12,7 +14,33 @@
 
 /* --- Results, kept until all payments are sent ---------------------------------------- */
 
-/* In the spool, a part is its size and then its rows, each followed by its texts. */
+struct submit_results {
+    pthread_mutex_t lock;
+    struct spool *parts;
+    bool is_lost; /* A part could not be written. */
+};
+
+struct place {
+    uint64_t offset_bytes;
+    size_t size_bytes;
+};
+
+struct submit_results *submit_results_new(void)
+{
+    struct submit_results *results = mem_zalloc(1, sizeof *results);
+    CHECK(pthread_mutex_init(&results->lock, NULL) == 0);
+    results->parts = scratch_spool_new();
+    return results;
+}
+
+void submit_results_free(struct submit_results *results)
+{
+    CHECK(pthread_mutex_destroy(&results->lock) == 0);
+    spool_free(results->parts);
+    mem_free(results);
+}
+
+/* A part is its rows, each followed by its texts. */
 struct row {
     struct span id;
     struct aba shard;
@@ -46,18 +74,18 @@ void submit_report_add(struct submit_report *report, const struct submission *s)
             bytes_append_span(&part, *texts[k]);
         }
     }
-    report->parts = report->parts != NULL ? report->parts : scratch_spool_new();
-    report->is_lost = report->is_lost ||
-                      spool_append(report->parts, span_of(&part.n, sizeof part.n)) != SG_OK ||
-                      spool_append(report->parts, span_bytes(&part)) != SG_OK;
+    struct submit_results *all = report->results;
+    CHECK(pthread_mutex_lock(&all->lock) == 0);
+    struct place place = {all->is_lost ? 0 : spool_size(all->parts), part.n};
+    all->is_lost = all->is_lost || spool_append(all->parts, span_bytes(&part)) != SG_OK;
+    CHECK(pthread_mutex_unlock(&all->lock) == 0);
+    bytes_append(&report->places, &place, sizeof place);
     bytes_release(&part);
 }
 
 void submit_report_release(struct submit_report *report)
 {
-    if (report->parts != NULL) {
-        spool_free(report->parts);
-    }
+    bytes_release(&report->places);
 }
 
 /* Reads the rows of several reports, one after the other. */
@@ -65,28 +93,29 @@ struct listing {
     const struct cli *cli;
     struct submit_report *const *reports;
     size_t count;
-    uint64_t offset_bytes; /* Of the next part of reports[0]. */
+    size_t place_at; /* Of the next part, in reports[0]->places. */
     struct bytes part;
     size_t at; /* Of the next row in it. */
 };
 
 static bool read_part(struct listing *l, enum cli_exit *status)
 {
-    size_t size;
-    while (l->count > 0 && !l->reports[0]->is_lost &&
-           (l->reports[0]->parts == NULL || l->offset_bytes == spool_size(l->reports[0]->parts))) {
+    struct place place;
+    while (l->count > 0 && l->place_at == l->reports[0]->places.n) {
         l->reports++;
         l->count--;
-        l->offset_bytes = 0;
+        l->place_at = 0;
     }
     if (l->count == 0) {
         return false;
     }
-    struct spool *parts = l->reports[0]->parts;
+    const struct submit_results *all = l->reports[0]->results;
+    memcpy(&place, l->reports[0]->places.p + l->place_at, sizeof place);
+    l->place_at += sizeof place;
     bytes_clear(&l->part);
     l->at = 0;
-    if (l->reports[0]->is_lost || spool_read(parts, l->offset_bytes, &size, sizeof size) != SG_OK ||
-        spool_read(parts, l->offset_bytes + sizeof size, bytes_extend(&l->part, size), size) != SG_OK) {
+    if (all->is_lost || spool_read(all->parts, place.offset_bytes, bytes_extend(&l->part, place.size_bytes),
+                                   place.size_bytes) != SG_OK) {
         (void)scratch_fail(l->cli, "it cannot hold the results");
         *status = cli_fail(
             l->cli, CLI_UNKNOWN,
@@ -94,7 +123,6 @@ static bool read_part(struct listing *l, enum cli_exit *status)
             "which pays nothing twice");
         return false;
     }
-    l->offset_bytes += sizeof size + size;
     return true;
 }
 

@@ -21,13 +21,22 @@ static const char *name_of(const char *path)
 static enum cli_exit check_stream(const struct cli *c, FILE *in, const char *path, struct ach_check *check)
 {
     uint8_t *data = mem_alloc(READ_SIZE);
-    for (size_t n = READ_SIZE; n == READ_SIZE && !check->is_other;) {
+    uint64_t size_bytes = 0;
+    /* Nothing more is to be learned of a file of another kind, or behind a line that does not end. */
+    for (size_t n = READ_SIZE;
+         n == READ_SIZE && !check->is_other && ach_form_partial_size(&check->form) < READ_SIZE &&
+         size_bytes <= INPUT_SIZE_MAX_BYTES;
+         size_bytes += n) {
         n = fread(data, 1, READ_SIZE, in);
         ach_check_feed(check, span_of(data, n));
         progress_add(n);
     }
     ach_check_end(check);
     mem_free(data);
+    if (size_bytes > INPUT_SIZE_MAX_BYTES) {
+        return cli_fail(c, CLI_FAILED, "%s: more than %llu GiB, which no NACHA file has", name_of(path),
+                        INPUT_SIZE_MAX_BYTES >> 30);
+    }
     return ferror(in) ? cli_fail(c, CLI_FAILED, "%s: %s", name_of(path), strerror(errno)) : CLI_DONE;
 }
 

@@ -417,8 +417,7 @@ static bool daemon_open(struct daemon *d)
     (void)snprintf(d->spool_dir, sizeof d->spool_dir, "%s/spool", data_dir);
     if (!data_dir_make(data_dir, why, sizeof why) ||
         (d->config->is_legacy ? legacy_mark_dir(data_dir, why, sizeof why) != SG_OK
-                              : !data_dir_is_private(data_dir, d->config->node, why, sizeof why)) ||
-        !data_dir_make(d->spool_dir, why, sizeof why)) {
+                              : !data_dir_is_private(data_dir, d->config->node, why, sizeof why))) {
         return failed(d, data_dir, why);
     }
     if (!allowed_init(&d->allowed, d->config->allowed_dirs, d->config->allowed_dirs_count,
@@ -442,6 +441,10 @@ static bool daemon_open(struct daemon *d)
         if (!lane_make(d, i)) {
             return false;
         }
+    }
+    /* Not before the stores have their journals: a spool without a journal is the sign of 0.1.0 (legacy.h). */
+    if (!data_dir_make(d->spool_dir, why, sizeof why)) {
+        return failed(d, data_dir, why);
     }
     return certificates_make(d) && link_open(d) && node_make(d) && port_open(d);
 }

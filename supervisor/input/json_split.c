@@ -93,9 +93,19 @@ bool json_split_is_json(struct span text)
     return at < text.n && (text.p[at] == '{' || text.p[at] == '[');
 }
 
+/* Some Windows programs end a text file with Ctrl-Z. */
+static struct span without_ctrl_z(struct span text)
+{
+    size_t size = text.n;
+    for (size_t n = text.n; n > 0 && (text.p[n - 1] == 0x1a || is_blank(text.p[n - 1])); n--) {
+        size = text.p[n - 1] == 0x1a ? n - 1 : size;
+    }
+    return span_of(text.p, size);
+}
+
 void json_split_init(struct json_split *s, struct span text)
 {
-    text = skip_mark(text);
+    text = without_ctrl_z(skip_mark(text));
     *s = (struct json_split){.text = text, .form = form_of(text), .line = 1};
     s->ended = s->form == JSON_FORM_EMPTY;
     if (s->form == JSON_FORM_ARRAY) {

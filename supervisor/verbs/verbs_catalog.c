@@ -321,15 +321,17 @@ void plan_places_warn(const struct node *n, void (*warn)(void *to, const char *e
         char name[NAME_SIZE_MAX + 1];
         char why[640] =
             "lies inside drop_dir, where the bank may take half-written files: move it beside drop_dir";
-        char text[sizeof why + NAME_SIZE_MAX + 32];
+        char text[sizeof why + NAME_SIZE_MAX + 128];
         if (e->kind != ENDPOINT_DIRECTORY) {
             continue;
         }
         bool is_drop = !o->place(o->impl, e->drop_dir, why, sizeof why);
-        if (is_drop || !o->place(o->impl, e->staging_dir, why, sizeof why) ||
-            lies_inside(e->staging_dir, e->drop_dir)) {
-            (void)snprintf(text, sizeof text, "%s of endpoint %s %s", is_drop ? "drop_dir" : "staging_dir",
-                           span_cstr(e->name, name, sizeof name), why);
+        bool is_outside = is_drop || !o->place(o->impl, e->staging_dir, why, sizeof why);
+        if (is_outside || lies_inside(e->staging_dir, e->drop_dir)) {
+            (void)snprintf(text, sizeof text, "%s of endpoint %s %s%s", is_drop ? "drop_dir" : "staging_dir",
+                           span_cstr(e->name, name, sizeof name), why,
+                           is_outside ? ". allowed_dirs replaces the defaults, so list every directory in use"
+                                      : "");
             warn(to, name, text);
             count++;
         }

@@ -8,7 +8,7 @@ import socket
 import subprocess
 import tempfile
 
-from harness import A, B, Cluster, Failure, check, main, program, same, settings, transfer, transfers
+from harness import A, B, Cluster, Failure, check, main, program, same, settings, transfer, transfers, until
 
 MIB = 1 << 20
 MILLION = 1_000_000
@@ -86,6 +86,19 @@ def test_a_million_payments_need_under_100_mib():
         same(c.ask("shards", "show", A)["pending"]["entries"], 2 * MILLION, "pending payments")
 
 
+def test_many_files_need_no_more_memory_than_a_few():
+    with Cluster(count=2) as c:
+        c.start()
+        c.apply(settings(A))
+        paths = [saved(c.dir, f"{i}.ach", (line.replace("0930A", f"09{i:02}A") for line in nacha_lines(3, 10000))) for i in range(9)]
+        done = capped("transfers", "submit", *paths, cpu_s=60, status=0, c=c)
+        check(done.peak_mib < 100, f"nine files took {done.peak_mib:.0f} MiB")
+        same(collections.deque(done.out, 1)[0], "270000 accepted, 0 folded, 0 rejected\n", "the total")
+        wrong = saved(c.dir, "wrong.ach", (line.replace("622091000019", "622091000018") for line in nacha_lines(3, 10000)))
+        done = capped("transfers", "submit", *[wrong] * 400, cpu_s=60, c=c)
+        check(done.peak_mib < 100, f"400 wrong files took {done.peak_mib:.0f} MiB")
+
+
 def test_later_parts_are_not_sent_to_a_shard_that_did_not_answer():
     with Cluster() as c:
         c.start()
@@ -98,6 +111,21 @@ def test_later_parts_are_not_sent_to_a_shard_that_did_not_answer():
         reasons = [json.loads(line)["reason"] for line in done.stdout.splitlines()]
         same(set(reasons[5000:]), {"not sent, because the shard did not answer an earlier part"}, "reasons after the first request")
         same(len(reasons), 45000, "results")
+
+
+def test_a_file_stops_at_a_part_that_is_not_answered():
+    with Cluster() as c:
+        c.start()
+        c.apply(settings(A))
+        leader = c.leader(A)
+        command = [program("shardgate"), "transfers", "submit", saved(c.dir, "many.ach", nacha_lines(10, 10000)), "-o", "jsonl",
+                   "--connect", leader.client]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as process:
+            until("a part is in", lambda: c.ask("shards", "show", A, to=[leader])["pending"]["entries"] > 1)
+            for node in c.others(leader):
+                node.kill()
+            reasons = [json.loads(line).get("reason") for line in process.stdout]
+        same((len(reasons), reasons[-1]), (100000, "not sent, because the shard did not answer an earlier part"), "results")
 
 
 def test_a_reader_that_stops_does_not_stop_the_submission():
@@ -128,8 +156,17 @@ def test_oversized_json_is_refused():
         with open(os.path.join(d, "huge.ach"), "wb") as f:
             f.truncate((2 << 30) + 1)
         refuses(capped(*submit, f.name, cpu_s=1), "more than 2 GiB")
+        refuses(capped("ach", "check", "/dev/zero", cpu_s=1), "no NACHA file")
         with open("/dev/zero", "rb") as f:
             refuses(capped(*submit, stdin=f, env={"TMPDIR": "/nowhere"}), "set TMPDIR")
+
+
+def test_json_that_ends_with_ctrl_z_loses_nothing():
+    with Cluster(count=2) as c:
+        c.start()
+        c.apply(settings(A))
+        for text in (json.dumps(transfers(A, 2)), "\r\n".join(map(json.dumps, transfers(A, 2)))):
+            same(c.ask("transfers", "submit", given=text + "\r\n\x1a")["accepted"], 2, "accepted payments")
 
 
 def test_the_longest_payment_is_within_the_limits():
@@ -251,12 +288,14 @@ def test_damaged_archives_are_never_believed():
                (remove(payments), show, listing), (remove(A), show, listing, get), (cut(file, 94), get), (remove(file), get),
                (remove("SHA256SUMS"), show, listing, get), (cut("SHA256SUMS", 77), show, listing, get),
                (cut("SHA256SUMS", 5), show), (remove("about.json"), show, listing), (change("about.json", A, B), show),
-               (change("SHA256SUMS", "transfers", "transferz"), show, listing)]
+               (change("SHA256SUMS", "transfers", "transferz"), show, listing),
+               *((cut(f"{A}/{name}.jsonl", 1), show) for name in ("files", "events", "inbound", "returns"))]
     for damage, *questions in [(None, show, listing, get)] + damages:
         with tempfile.TemporaryDirectory(prefix="shardgate-") as d:
             archive(os.path.join(d, "2025"), {f"{A}/transfers.jsonl": [json.dumps(transfer(A)) + "\n"]})
             archive(os.path.join(d, "2026"), {payments: payment_lines(3), file: nacha_lines(1, 3),
-                                              f"{A}/files.jsonl": ['{"id":1,"name":"one.ach"}\n']})
+                                              f"{A}/files.jsonl": ['{"id":1,"name":"one.ach"}\n'],
+                                              **{f"{A}/{name}.jsonl": ["{}\n"] for name in ("events", "inbound", "returns")}})
             saved(d, "2027.part/about.json", ["an export that is still being written"])
             if damage:
                 damage(os.path.join(d, "2026"))

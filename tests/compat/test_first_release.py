@@ -2,6 +2,7 @@
 
 import datetime
 import os
+import shutil
 import subprocess
 
 from releases import release
@@ -9,7 +10,7 @@ from stage import FROZEN_AT, Stage
 from transcript import Player
 
 from bank import AchFile
-from harness import A, check, main, program, same, settings, until
+from harness import A, Cluster, check, main, program, same, settings, until
 from returned import returned
 
 
@@ -31,6 +32,8 @@ def test_what_is_unsafe_is_a_warning():
                       "staging_dir of endpoint bank-c lies inside drop_dir"):
             check(words in status, f"status lacks {words!r}: {status}")
             check(words in doctor, f"doctor lacks {words!r}: {doctor}")
+
+        check("list every directory in use" in status, "the advice would stop other endpoints")
 
         stage.run("upgrade", "finalize")
         stage.kill()
@@ -71,11 +74,42 @@ def test_a_new_cluster_is_still_refused():
         n1.kill()
         assert_refused(n1)  # Its directory has no level yet.
         stage.start()
+        until("a warning leaves the cluster healthy", lambda: stage.cli("status", "--check").returncode == 0)
+        check(any(sign["kind"] == "insecure" for sign in stage.signs()), "status warns of it")
         stage.apply(settings(A).replace("drop_dir: bank", "drop_dir: ../bank"), status=1)
         stage.kill()
         assert_refused(n1)
         os.chmod(n1.dir, 0o770)
         same(refusal(n1)[0], 1, "the status with a data directory that the group may write to")
+
+
+def test_a_restored_directory_is_not_taken_for_one_of_0_1_0():
+    with Cluster() as c:
+        c.start()
+        c.apply(settings(A))
+        c.run("backup", "take", "--data-dir", "n1", "--out", "n1.sgbackup")
+        node = c.nodes[0]
+        node.kill()
+        shutil.rmtree(node.dir)
+        c.run("backup", "restore", "plan.json", "n1.sgbackup", "--reason", "fire", "--config", node.config)
+        for more, mode in (({"audit_dir": "/nowhere"}, 0o700), ({}, 0o770)):  # The first start fails early.
+            c.settings = more
+            c.write_config(node)
+            os.chmod(node.dir, mode)
+            same(node.start(fault="").wait_end(), 1, f"the status with {more} and mode {mode:o}")
+
+
+def test_a_node_file_that_anyone_can_write_runs_no_command():
+    with Stage() as stage:
+        stage.unpack(release("0.1.0"))
+        node = stage.nodes[0]
+        os.chmod(node.config, 0o666)
+        node.start().wait_log("node.starting")
+        node.kill()
+        with open(node.config, "a", encoding="ascii") as f:
+            f.write("key_command: [/bin/true]\n")
+        same(node.start(fault="").wait_end(), 2, "the status with key_command")
+        check("writ" in node.log_text().splitlines()[-1], f"the reason: {node.log_text()[-300:]}")
 
 
 def test_its_payments_are_returned_and_reversed_as_they_were_sent():

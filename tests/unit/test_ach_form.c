@@ -201,6 +201,48 @@ static void test_what_may_hide_or_shift_a_field_is_refused_at_its_line(void **st
     bytes_release(&clean);
 }
 
+/* Only blanks may be missing, never a digit of the totals. */
+static void test_a_trimmed_file_control_has_all_its_totals(void **state)
+{
+    static const char control[] = "9000001000001000000010009100001000000000000000000012345";
+    (void)state;
+    for (size_t size = 54; size <= 55; size++) {
+        struct ach_form form = {.lines_count = 0};
+        struct span data = span_of(control, size);
+        struct ach_line line;
+        assert_true(ach_form_next(&form, &data, true, &line));
+        assert_int_equal(line.record.n, size == 55 ? ACH_RECORD_SIZE : size);
+    }
+}
+
+static void note_text(void *told, const struct ach_finding *f)
+{
+    bytes_printf(told, "%s\n", f->is_harmless ? "" : f->text);
+}
+
+static void test_a_line_of_the_wrong_length_is_explained(void **state)
+{
+    static const char *const rows[][2] = {{"\n$$END\n", "only lines of nines"},
+                                          {"\nM\xc3\x84RA\n", "column 2 is not printable"}};
+    struct bytes clean = clean_file();
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bytes file =
+            save(span_bytes(&clean), &(struct form){.before = "", .ending = "\n", .behind = rows[i][0]});
+        struct bytes told = BYTES_NONE;
+        struct ach_check check;
+        ach_check_begin(&check, DAY_NONE, note_text, &told);
+        ach_check_feed(&check, span_bytes(&file));
+        ach_check_end(&check);
+        bytes_append(&told, "", 1);
+        assert_non_null(strstr((const char *)told.p, rows[i][1]));
+        assert_null(strstr((const char *)told.p, "lacks"));
+        bytes_release(&told);
+        bytes_release(&file);
+    }
+    bytes_release(&clean);
+}
+
 static void test_other_files_are_not_taken_for_nacha(void **state)
 {
     static const char *const others[] = {"", "\n\n", "\xef\xbb\xbf{\"id\":\"101\"}", "$$ADD\n", " 101", "10"};
@@ -216,6 +258,8 @@ int main(void)
         cmocka_unit_test(test_the_records_are_the_same_in_pieces_of_any_size),
         cmocka_unit_test(test_the_payments_are_the_same),
         cmocka_unit_test(test_what_may_hide_or_shift_a_field_is_refused_at_its_line),
+        cmocka_unit_test(test_a_line_of_the_wrong_length_is_explained),
+        cmocka_unit_test(test_a_trimmed_file_control_has_all_its_totals),
         cmocka_unit_test(test_other_files_are_not_taken_for_nacha),
     };
     hash_init();

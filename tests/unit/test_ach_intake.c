@@ -477,6 +477,13 @@ static void short_lines(void **state)
     drop(&t);
     assert_int_equal(take(&t, span_bytes(&file), "record-length,blocking"), SG_OK);
     drop(&t);
+    struct bytes cut = BYTES_NONE; /* Only filler is forgiven its length. */
+    bytes_append(&cut, golden, 2 * LINE_SIZE - 2);
+    bytes_append(&cut, golden + 2 * LINE_SIZE - 1, SIZE - 2 * LINE_SIZE + 1);
+    assert_int_equal(take(&t, span_bytes(&cut), "record-length"), SG_INVALID);
+    assert_non_null(strstr(t.told, "2:0 record-length"));
+    drop(&t);
+    bytes_release(&cut);
     file.n -= 64; /* Cut off in the file control: its totals are not there. */
     assert_int_equal(take(&t, span_bytes(&file), "record-length,blocking"), SG_INVALID);
     drop(&t);
