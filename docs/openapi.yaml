@@ -1,5 +1,5 @@
 # The HTTP port of every node: docs/http.md says how to use it. Kept by hand; tests/cluster/test_http.py asks a cluster for each of these, with
-# good and bad input, and compares them with the routes in supervisor/daemon/http/routes.c.
+# good and bad input, and compares them with the routes in supervisor/http/routes.c.
 openapi: 3.1.0
 info:
   title: Shardgate

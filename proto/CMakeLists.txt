@@ -1,4 +1,4 @@
-file(GLOB sources CONFIGURE_DEPENDS *.c base/*.c)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
 file(GLOB schemas CONFIGURE_DEPENDS *.proto)
 
 # Generated code is compiled without our warnings. Only this directory sees its

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "audit.pb-c.h"
-#include "proto/base/wire.h"
+#include "proto/codec/wire.h"
 
 const char *audit_kind_name(enum audit_kind kind)
 {

@@ -2,10 +2,10 @@
 
 #include "catalog.pb-c.h"
 #include "proto/base/keyring.h"
-#include "proto/base/wire.h"
+#include "proto/codec/wire.h"
 #include "proto/catalog_wire.h"
 #include "proto/proposal.h"
-#include "proto/settings_wire.h"
+#include "proto/settings/settings_wire.h"
 
 #define SCHEMA_VERSION 1
 

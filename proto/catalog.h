@@ -5,7 +5,7 @@
 
 #include "proto/frame.h"
 #include "proto/level.h"
-#include "proto/settings.h"
+#include "proto/settings/settings.h"
 
 /* Numbers are in the log and in row keys: append only. */
 enum catalog_kind {

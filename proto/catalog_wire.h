@@ -2,7 +2,7 @@
 #ifndef PROTO_CATALOG_WIRE_H
 #define PROTO_CATALOG_WIRE_H
 
-#include "proto/base/wire.h"
+#include "proto/codec/wire.h"
 
 extern const struct wire_message catalog_change_message; /* struct catalog_change */
 

@@ -6,7 +6,7 @@
 
 #include "proto/client.h"
 #include "proto/level.h"
-#include "proto/settings.h"
+#include "proto/settings/settings.h"
 
 /* Numbers are in the log: append only. */
 enum command_kind {
@@ -145,7 +145,7 @@ struct inbound_place {
     uint32_t marks;   /* The reader's own. */
 };
 
-/* What an entry of an inbound file is (shard/ach/inbound.h). Numbers are stored: append only. */
+/* What an entry of an inbound file is (shard/ach/inbound/inbound.h). Numbers are stored: append only. */
 enum item_kind {
     ITEM_UNREADABLE = 1,
     ITEM_RETURN,

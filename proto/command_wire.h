@@ -2,7 +2,7 @@
 #ifndef PROTO_COMMAND_WIRE_H
 #define PROTO_COMMAND_WIRE_H
 
-#include "proto/base/wire.h"
+#include "proto/codec/wire.h"
 #include "proto/command.h"
 
 /* A file's row holds one, without members. */

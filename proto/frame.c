@@ -2,7 +2,7 @@
 
 #include "proto/base/hash.h"
 #include "proto/base/units.h"
-#include "proto/base/wire.h"
+#include "proto/codec/wire.h"
 #include "frame.pb-c.h"
 
 #define FIELD_MESSAGES 15

@@ -169,7 +169,7 @@ struct message_node_status {
     uint32_t files_missing; /* Sealed files of its replicas whose bytes it has not stored yet. */
     uint32_t level_lowest;  /* Of the shards that it leads; 0: it leads none. */
     struct clock_beat clock;
-    /* Sets over the endpoints of the catalog at formats.catalog_version (supervisor/node/reach.h). */
+    /* Sets over the endpoints of the catalog at formats.catalog_version (supervisor/node/cluster/reach.h). */
     struct span endpoints_lost, endpoints_reached;
     uint32_t key;        /* The newest that payments are encrypted with, as far as it has it; 0: none. */
     uint32_t keyed;      /* All that it stores is encrypted with this key; 0: not all is, with any. */
@@ -226,7 +226,7 @@ struct message_read {
     bool is_answer;
 };
 
-/* Part of a sealed file as the sender keeps it (shard/keeper.h). */
+/* Part of a sealed file as the sender keeps it (shard/replica/keeper.h). */
 struct message_kept {
     uint64_t file, offset;
     uint64_t size;    /* Of an answer: of the whole file; 0: the sender does not keep it. */

@@ -1,7 +1,7 @@
 #include "proto/operation.h"
 
 #include "catalog.pb-c.h"
-#include "proto/base/wire.h"
+#include "proto/codec/wire.h"
 #include "proto/client.h"
 #include "proto/level.h"
 

@@ -47,7 +47,7 @@ struct operation_settings {
     struct span reason;
     int64_t made_ms, ended_ms; /* Unix time; 0: it has not ended. */
     /* OPERATION_RESTORE: */
-    struct digest backup; /* Of its pieces (shard/restore.h). */
+    struct digest backup; /* Of its pieces (shard/replica/restore.h). */
     int64_t begun_ms;     /* Unix time; 0: it is approved, and nothing has happened to the shard yet. */
     bool is_forced;       /* A person has said that nodes which do not answer are off. */
 };

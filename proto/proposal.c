@@ -1,7 +1,7 @@
 #include "proto/proposal.h"
 
 #include "catalog.pb-c.h"
-#include "proto/base/wire.h"
+#include "proto/codec/wire.h"
 #include "proto/catalog_wire.h"
 #include "proto/level.h"
 

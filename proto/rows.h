@@ -422,10 +422,11 @@ struct event_row {
     uint64_t cursor;
     uint64_t index;
     int64_t time_ms;
-    struct span kind;           /* "transfer.accepted" (one a command), "window.closed", "file.sealed", ... */
-    struct span subject;        /* Transfer id, window, file name; may be empty. */
-    struct span text;           /* For people; of level 1. */
-    struct event_field *fields; /* From level 2 on: what the sentence is made of (shard/state/event.h). */
+    struct span kind;    /* "transfer.accepted" (one a command), "window.closed", "file.sealed", ... */
+    struct span subject; /* Transfer id, window, file name; may be empty. */
+    struct span text;    /* For people; of level 1. */
+    struct event_field
+        *fields; /* From level 2 on: what the sentence is made of (shard/state/rows/event.h). */
     size_t fields_count;
 };
 

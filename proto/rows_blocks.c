@@ -1,7 +1,7 @@
 /* The row of payments that were accepted together. */
 #include <stddef.h>
 
-#include "proto/base/wire.h"
+#include "proto/codec/wire.h"
 #include "proto/receiver.h"
 #include "proto/rows.h"
 #include "rows.pb-c.h"

@@ -1,5 +1,5 @@
 /* The row of a file that came from the bank. */
-#include "proto/base/wire.h"
+#include "proto/codec/wire.h"
 #include "proto/rows.h"
 #include "rows.pb-c.h"
 

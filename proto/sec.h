@@ -1,7 +1,7 @@
 /* Standard entry classes, and what each asks of a payment: a row each.
  *
  * The checks of input and the builder read these rows. Those who judge a file from its bytes
- * have rows of their own (shard/ach/class.h), so that a mistake does not agree with itself. */
+ * have rows of their own (shard/ach/format/class.h), so that a mistake does not agree with itself. */
 #ifndef PROTO_SEC_H
 #define PROTO_SEC_H
 
@@ -28,7 +28,7 @@ enum sec {
     SEC_TRC,
     SEC_TRX,
     SEC_XCK,
-    SEC_DISHONOR, /* Written by the program: a dishonored return, of whatever class the payment was (shard/ach/dishonor.h). */
+    SEC_DISHONOR, /* Written by the program: a dishonored return, of whatever class the payment was (shard/ach/build/dishonor.h). */
     SECS_ALL
 };
 #define SECS_TEXT "PPD, CCD, CTX, WEB, TEL, ARC, BOC, POP, RCK"

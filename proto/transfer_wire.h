@@ -2,7 +2,7 @@
 #ifndef PROTO_TRANSFER_WIRE_H
 #define PROTO_TRANSFER_WIRE_H
 
-#include "proto/base/wire.h"
+#include "proto/codec/wire.h"
 #include "proto/transfer.h"
 
 /* What a struct transfer can express: known fields and enums, nine-digit numbers, a

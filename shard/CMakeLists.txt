@@ -1,11 +1,10 @@
-file(GLOB ach_sources CONFIGURE_DEPENDS ach/*.c)
-file(GLOB state_sources CONFIGURE_DEPENDS state/*.c)
+file(GLOB_RECURSE ach_sources CONFIGURE_DEPENDS ach/*.c)
+file(GLOB_RECURSE state_sources CONFIGURE_DEPENDS state/*.c)
 file(GLOB engine_sources CONFIGURE_DEPENDS engine/*.c)
-file(GLOB core_sources CONFIGURE_DEPENDS *.c duties/*.c upload/*.c)
+file(GLOB core_sources CONFIGURE_DEPENDS *.c duties/*.c upload/*.c replica/*.c ports/bank.c)
 
 # What the state machine and the engine share; linked into tests of either.
-list(REMOVE_ITEM core_sources ${CMAKE_CURRENT_SOURCE_DIR}/machine.c)
-shardgate_objects(shard_rows SOURCES machine.c)
+shardgate_objects(shard_rows SOURCES ports/machine.c)
 shardgate_objects(shard_ach SOURCES ${ach_sources})
 shardgate_objects(shard_state SOURCES ${state_sources})
 # Only the engine may include raft.h.

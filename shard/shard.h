@@ -7,13 +7,13 @@
 #define SHARD_SHARD_H
 
 #include "proto/client.h"
-#include "shard/ach/zone.h"
+#include "shard/ach/calendar/zone.h"
 #include "shard/duties/clock.h"
 #include "shard/duties/participant.h"
 #include "shard/duties/submission.h"
 #include "shard/engine/group.h"
 #include "shard/state/state.h"
-#include "shard/upload/bank.h"
+#include "shard/ports/bank.h"
 #include "shard/upload/status.h"
 
 struct poster;

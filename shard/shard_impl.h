@@ -2,9 +2,9 @@
 #ifndef SHARD_SHARD_IMPL_H
 #define SHARD_SHARD_IMPL_H
 
-#include "shard/auditor.h"
+#include "shard/replica/auditor.h"
 #include "shard/duties.h"
-#include "shard/keeper.h"
+#include "shard/replica/keeper.h"
 #include "shard/shard.h"
 
 struct shard {

@@ -7,12 +7,12 @@
 #include "proto/base/mem.h"
 #include "proto/command.h"
 #include "proto/receiver.h"
-#include "shard/ach/admit.h"
-#include "shard/ach/validate.h"
-#include "shard/ach/window.h"
+#include "shard/ach/rules/admit.h"
+#include "shard/ach/rules/validate.h"
+#include "shard/ach/calendar/window.h"
 #include "shard/duties/sealing.h"
 #include "shard/state/state.h"
-#include "shard/state/store.h"
+#include "shard/state/rows/store.h"
 
 #define NODE "trial"
 #define TERM 1u

@@ -3,9 +3,9 @@
 #ifndef SHARD_TRIAL_H
 #define SHARD_TRIAL_H
 
-#include "proto/settings.h"
+#include "proto/settings/settings.h"
 #include "proto/transfer.h"
-#include "shard/ach/zone.h"
+#include "shard/ach/calendar/zone.h"
 #include "storage/kv.h"
 
 struct trial_options {

@@ -39,7 +39,7 @@ MUST_USE enum sg_err kept_keyed(struct kv *kv, struct kv_txn *txn, uint64_t grou
 MUST_USE enum sg_err kept_rekey(struct kv *kv, struct kv_txn *txn, uint64_t group, uint64_t number,
                                 uint32_t piece, struct span value, uint32_t key);
 
-/* How far the group's events have been copied out of the store (shard/auditor.h): a cursor,
+/* How far the group's events have been copied out of the store (shard/replica/auditor.h): a cursor,
  * 0 at first. SG_CORRUPT, SG_IO. */
 MUST_USE enum sg_err kept_copied(struct kv *kv, struct kv_txn *txn, uint64_t group, uint64_t *cursor);
 MUST_USE enum sg_err kept_copied_put(struct kv *kv, struct kv_txn *txn, uint64_t group, uint64_t cursor);

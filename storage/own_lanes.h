@@ -28,7 +28,7 @@ MUST_USE enum sg_err own_lanes_get(struct kv *kv, struct kv_txn *txn, struct own
 /* In the caller's write transaction; the generation is one more than that of the record before. SG_IO. */
 MUST_USE enum sg_err own_lanes_put(struct kv *kv, struct kv_txn *txn, const struct own_lanes *o);
 
-/* Is it the record, as it stands in a store's file, whole (storage/lmdb_pages.h)? */
+/* Is it the record, as it stands in a store's file, whole (storage/lmdb/lmdb_pages.h)? */
 bool own_lanes_is_record(struct span key, struct span stored, struct own_lanes *out);
 
 #endif

@@ -11,7 +11,7 @@
 #include "proto/base/fault.h"
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
-#include "storage/replay.h"
+#include "storage/journal/replay.h"
 #include "storage/writer_impl.h"
 
 /* --- On the store's worker ------------------------------------------------------------------ */

@@ -30,7 +30,7 @@
  *
  * - The store runs nothing before the journal has it, so it never holds more than the journal:
  *   what a crash takes from it is a tail of jobs, and the records of that tail are in the journal.
- * - The number of the last record that it holds stands in the same commit (storage/replay.h).
+ * - The number of the last record that it holds stands in the same commit (storage/journal/replay.h).
  *   Behind it nothing is put in twice, and nothing is left out.
  * - Jobs without records are lost with that tail, and nobody was told that they were done. So
  *   a record must not build on such a job before its done(): it is put in again without it.
@@ -45,7 +45,7 @@
 #define STORAGE_WRITER_H
 
 #include "proto/base/loop.h"
-#include "storage/journal.h"
+#include "storage/journal/journal.h"
 #include "storage/kv.h"
 
 struct writer_job {

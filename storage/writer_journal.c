@@ -4,7 +4,7 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/limits.h"
-#include "storage/replay.h"
+#include "storage/journal/replay.h"
 #include "storage/writer_impl.h"
 
 static void on_worker(struct work *work)

@@ -5,16 +5,20 @@ set(recover_link PkgConfig::JANSSON)
 set(verbs_link PkgConfig::JANSSON)
 set(config_link PkgConfig::YAML PkgConfig::JANSSON)
 set(net_link PkgConfig::LIBUV PkgConfig::GNUTLS Threads::Threads)
-set(daemon_link nng::nng PkgConfig::LIBUV PkgConfig::JANSSON PkgConfig::LIBSSH PkgConfig::CURL PkgConfig::RNP PkgConfig::ZLIB
-    PkgConfig::MICROHTTPD Threads::Threads)
+set(daemon_link nng::nng PkgConfig::LIBUV PkgConfig::JANSSON Threads::Threads)
+set(banks_link PkgConfig::LIBSSH PkgConfig::CURL PkgConfig::RNP PkgConfig::ZLIB Threads::Threads)
+set(http_link PkgConfig::JANSSON PkgConfig::MICROHTTPD Threads::Threads)
+set(webhooks_link PkgConfig::JANSSON PkgConfig::CURL Threads::Threads)
+set(achgateway_link PkgConfig::JANSSON)
+set(peers_link nng::nng PkgConfig::LIBUV Threads::Threads)
 set(client_link PkgConfig::LIBUV Threads::Threads)
 set(embed_link PkgConfig::JANSSON Threads::Threads)
 set(input_link PkgConfig::JANSSON)
 set(cli_link PkgConfig::JANSSON)
 set(base_link nng::nng PkgConfig::JANSSON)
 
-# The page at /ui/ stands in the program: its files as bytes, in the table of daemon/http/ui/assets.h.
-file(GLOB ui_files CONFIGURE_DEPENDS daemon/http/ui/page.* daemon/http/ui/icon.svg)
+# The page at /ui/ stands in the program: its files as bytes, in the table of http/ui/assets.h.
+file(GLOB ui_files CONFIGURE_DEPENDS http/ui/page.* http/ui/icon.svg)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${ui_files})
 set(ui_data "")
 set(ui_rows "")
@@ -27,7 +31,7 @@ foreach(file IN LISTS ui_files)
     string(APPEND ui_rows "    {\"${name}\", ${symbol}, sizeof ${symbol}},\n")
 endforeach()
 set(ui_assets ${CMAKE_CURRENT_BINARY_DIR}/ui_assets.c)
-file(CONFIGURE OUTPUT ${ui_assets} @ONLY CONTENT "#include \"supervisor/daemon/http/ui/assets.h\"
+file(CONFIGURE OUTPUT ${ui_assets} @ONLY CONTENT "#include \"supervisor/http/ui/assets.h\"
 
 ${ui_data}
 const struct ui_asset ui_assets[] = {
@@ -44,11 +48,10 @@ set(client_base
     ${CMAKE_CURRENT_SOURCE_DIR}/verbs/facts.c)
 shardgate_objects(supervisor_client_base SOURCES ${client_base})
 set(parts supervisor_client_base)
-foreach(room base net audit node recover verbs catalog config machine input daemon client embed cli)
-    file(GLOB sources CONFIGURE_DEPENDS ${room}/*.c)
-    if(room STREQUAL "daemon")
-        file(GLOB inner CONFIGURE_DEPENDS daemon/banks/*.c daemon/http/*.c daemon/http/ui/*.c daemon/posts/*.c)
-        list(APPEND sources ${inner} ${ui_assets})
+foreach(room base net audit node recover verbs catalog config machine input banks webhooks http achgateway peers daemon client embed cli)
+    file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${room}/*.c)
+    if(room STREQUAL "http")
+        list(APPEND sources ${ui_assets})
     endif()
     list(REMOVE_ITEM sources ${mains} ${client_base})
     shardgate_objects(supervisor_${room} SOURCES ${sources} LINK ${${room}_link})

@@ -1,5 +1,5 @@
 file(GLOB support_sources CONFIGURE_DEPENDS support/*.c)
-file(GLOB unit_sources CONFIGURE_DEPENDS unit/test_*.c)
+file(GLOB_RECURSE unit_sources CONFIGURE_DEPENDS unit/test_*.c)
 file(GLOB bench_sources CONFIGURE_DEPENDS bench/*.c)
 file(GLOB cluster_scripts CONFIGURE_DEPENDS cluster/test_*.py cluster/test_*.sh attack/test_*.py)
 
@@ -31,24 +31,22 @@ foreach(name forbidden foreign)
 endforeach()
 
 # A unit test links no more than the part it tests and what stands to its left,
-# so that it can be built while another part is broken. The name says which.
+# so that it can be built while another part is broken. Its folder says which.
 function(test_libraries source out)
-    get_filename_component(name ${source} NAME_WE)
-    if(name MATCHES "^test_proto_")
+    file(RELATIVE_PATH path ${CMAKE_CURRENT_SOURCE_DIR}/unit ${source})
+    if(path MATCHES "^proto/")
         set(libraries proto)
-    elseif(name MATCHES "^test_storage_")
+    elseif(path MATCHES "^(storage|support)/")
         set(libraries storage proto)
-    elseif(name MATCHES "^test_ach_")
+    elseif(path MATCHES "^shard/ach/")
         set(libraries shard_ach storage proto)
-    elseif(name MATCHES "^test_state_")
+    elseif(path MATCHES "^shard/state/")
         set(libraries shard_state shard_rows shard_ach storage proto)
-    elseif(name MATCHES "^test_engine_")
+    elseif(path MATCHES "^shard/engine/")
         set(libraries shard_engine shard_rows storage proto)
-    elseif(name MATCHES "^test_shard_")
+    elseif(path MATCHES "^shard/")
         set(libraries shard)
-    elseif(name MATCHES "^test_test_") # Of tests/support itself.
-        set(libraries storage proto)
-    else() # test_sup_*, and whatever needs everything.
+    else()
         set(libraries supervisor)
     endif()
     set(${out} ${libraries} PARENT_SCOPE)

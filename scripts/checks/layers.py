@@ -23,29 +23,28 @@ import source
 # in an order without circles: a room uses only rooms above it.
 ROOMS = [
     ("proto/base", ["proto/base/*"], []),
-    ("proto", ["proto/*"], ["proto/base"]),
-    ("storage", ["storage/*"], []),
-    # What others of the layer are reached through, without knowing them.
-    ("shard seams", ["shard/machine.[ch]", "shard/transport.h", "shard/poster.h", "shard/tracer.h",
-                     "shard/upload/bank.[ch]"], []),
+    ("proto/codec", ["proto/codec/*"], ["proto/base"]),
+    ("proto", ["proto/*", "proto/settings/*"], ["proto/base", "proto/codec"]),
+    ("storage", ["storage/**"], []),
+    ("shard seams", ["shard/ports/*"], []),
     # What a shard tells and is told, in the words of those who do it.
     ("shard words", ["shard/duties/submission.h", "shard/duties/clock.h", "shard/duties/participant.h",
                      "shard/upload/status.h"], []),
-    ("shard/ach", ["shard/ach/*"], []),
+    ("shard/ach", ["shard/ach/**"], []),
     ("shard/engine", ["shard/engine/*"], ["shard seams"]),
-    ("shard/state", ["shard/state/*"], ["shard seams", "shard/ach"]),
+    ("shard/state", ["shard/state/**"], ["shard seams", "shard/ach"]),
     ("shard/duties", ["shard/duties/*"],
      ["shard seams", "shard words", "shard/ach", "shard/engine", "shard/state"]),
     ("shard/upload", ["shard/upload/*"],
      ["shard seams", "shard words", "shard/ach", "shard/engine", "shard/state", "shard/duties"]),
-    ("shard", ["shard/*"],
+    ("shard", ["shard/*", "shard/replica/*"],
      ["shard seams", "shard words", "shard/ach", "shard/engine", "shard/state", "shard/duties", "shard/upload"]),
-    ("supervisor/base", ["supervisor/base/*"], []),
+    ("supervisor/base", ["supervisor/base/*", "supervisor/achgateway/settings/gateway.[ch]"], []),
     ("supervisor/net", ["supervisor/net/*"], ["supervisor/base"]),
     ("supervisor/catalog", ["supervisor/catalog/*"], ["supervisor/base"]),
     ("supervisor/audit", ["supervisor/audit/*"], []),
-    ("supervisor/config", ["supervisor/config/*"], ["supervisor/base", "supervisor/catalog"]),
-    ("supervisor/node", ["supervisor/node/*"], ["supervisor/base", "supervisor/catalog", "supervisor/audit", "supervisor/config"]),
+    ("supervisor/config", ["supervisor/config/*", "supervisor/achgateway/settings/*"], ["supervisor/base", "supervisor/catalog"]),
+    ("supervisor/node", ["supervisor/node/**"], ["supervisor/base", "supervisor/catalog", "supervisor/audit", "supervisor/config"]),
     # What a node stands on: asked before it starts, and while it runs.
     ("supervisor/machine", ["supervisor/machine/*"], ["supervisor/base", "supervisor/net", "supervisor/config"]),
     # Backups, and the way back after a majority is lost.
@@ -53,26 +52,28 @@ ROOMS = [
      ["supervisor/base", "supervisor/net", "supervisor/catalog", "supervisor/audit", "supervisor/config", "supervisor/node"]),
     # The table as those see it who carry nothing out, and what is shown of rows.
     ("verbs' facts", ["supervisor/verbs/table.h", "supervisor/verbs/facts.c"], ["supervisor/base"]),
-    ("views", ["supervisor/verbs/view*"], ["supervisor/base", "supervisor/audit", "verbs' facts"]),
+    ("views", ["supervisor/verbs/views/*"], ["supervisor/base", "supervisor/audit", "verbs' facts"]),
     # What people and programs hand in, whichever door they take.
-    ("supervisor/input", ["supervisor/input/*"], ["supervisor/base", "supervisor/config", "views"]),
-    ("supervisor/verbs", ["supervisor/verbs/*"],
+    ("supervisor/input", ["supervisor/input/*", "supervisor/achgateway/import/*"],
+     ["supervisor/base", "supervisor/config", "views"]),
+    ("supervisor/verbs", ["supervisor/verbs/**"],
      ["supervisor/base", "supervisor/catalog", "supervisor/config", "supervisor/node", "verbs' facts", "views"]),
-    ("banks", ["supervisor/daemon/banks/*"], ["supervisor/base"]),
-    ("posts", ["supervisor/daemon/posts/*"], ["supervisor/base", "supervisor/net", "verbs' facts", "views", "banks"]),
+    ("banks", ["supervisor/banks/**"], ["supervisor/base"]),
+    ("webhooks", ["supervisor/webhooks/*"], ["supervisor/base", "supervisor/net", "verbs' facts", "views", "banks"]),
     # What people read in a browser: documents in, HTML out.
-    ("page", ["supervisor/daemon/http/ui/*"], []),
-    ("http", ["supervisor/daemon/http/*"],
+    ("page", ["supervisor/http/ui/*"], []),
+    ("http", ["supervisor/http/**", "supervisor/achgateway/api/*"],
      ["supervisor/base", "supervisor/net", "verbs' facts", "views", "supervisor/input", "page"]),
-    ("supervisor/daemon", ["supervisor/daemon/*"],
+    ("peers", ["supervisor/peers/*"], ["supervisor/base", "supervisor/net", "supervisor/node"]),
+    ("supervisor/daemon", ["supervisor/daemon/**"],
      ["supervisor/base", "supervisor/net", "supervisor/catalog", "supervisor/config", "supervisor/node", "supervisor/input",
-      "verbs' facts", "banks", "posts", "http", "supervisor/machine", "supervisor/recover"]),
+      "verbs' facts", "banks", "webhooks", "http", "peers", "supervisor/machine", "supervisor/recover"]),
     ("supervisor/client", ["supervisor/client/*", "supervisor/include/shardgate/client.h", "supervisor/include/shardgate/version.h"],
      ["supervisor/base", "supervisor/net", "verbs' facts"]),
     # A whole node for programs: the process's part of supervisor/daemon is theirs.
     ("supervisor/embed", ["supervisor/embed/*", "supervisor/include/shardgate/node.h"],
      ["supervisor/base", "supervisor/net", "supervisor/config", "supervisor/node", "supervisor/daemon", "supervisor/client"]),
-    ("supervisor/cli", ["supervisor/cli/*"],
+    ("supervisor/cli", ["supervisor/cli/**"],
      ["supervisor/base", "supervisor/net", "supervisor/catalog", "supervisor/config", "verbs' facts", "views",
       "supervisor/input", "supervisor/client", "supervisor/machine", "supervisor/recover"]),
 ]
@@ -95,21 +96,21 @@ ORDERED = {
 # most). Tests are counted apart: they may look behind an adapter's back only
 # where this says so.
 THIRD_PARTY = [
-    ("lmdb.h", ["storage/lmdb_*.c"], 2),
-    ("raft.h", ["shard/engine/*.[ch]", "tests/unit/test_engine_*.c"], None),
+    ("lmdb.h", ["storage/lmdb/lmdb_*.c"], 2),
+    ("raft.h", ["shard/engine/*.[ch]", "tests/unit/shard/engine/*.c"], None),
     ("uv.h", ["supervisor/net/*.[ch]"], 2),
     ("nng/*", ["supervisor/*.[ch]", "tests/bench/doors.c"], 4),  # Between nodes, and its errors.
-    ("gnutls/*", ["supervisor/net/tls*.c", "tests/unit/test_sup_tls_rude.c", "tests/bench/line.h"], 2),
-    ("microhttpd.h", ["supervisor/daemon/http/port.c"], 1),
-    ("libssh/*", ["supervisor/daemon/banks/ssh_*.c"], 2),
-    ("curl/*", ["supervisor/daemon/banks/ftp_line_impl.h", "supervisor/daemon/banks/curl_library.c",
-                "supervisor/daemon/posts/http_line.c"], 3),
-    ("rnp/*", ["supervisor/daemon/banks/gpg.c"], 1),
-    ("zlib.h", ["supervisor/daemon/banks/unpack.c"], 1),
+    ("gnutls/*", ["supervisor/net/tls*.c", "tests/unit/supervisor/net/test_sup_tls_rude.c", "tests/bench/line.h"], 2),
+    ("microhttpd.h", ["supervisor/http/port.c"], 1),
+    ("libssh/*", ["supervisor/banks/sftp/ssh_*.c"], 2),
+    ("curl/*", ["supervisor/banks/ftp/ftp_line_impl.h", "supervisor/banks/common/curl_library.c",
+                "supervisor/webhooks/http_line.c"], 3),
+    ("rnp/*", ["supervisor/banks/common/gpg.c"], 1),
+    ("zlib.h", ["supervisor/banks/common/unpack.c"], 1),
     ("yaml.h", ["supervisor/*.c"], 1),
-    ("jansson.h", ["supervisor/*.[ch]", "tests/unit/test_sup_*.c", "tests/bench/*.[ch]"], None),
+    ("jansson.h", ["supervisor/*.[ch]", "tests/unit/supervisor/*.c", "tests/bench/*.[ch]"], None),
     ("sodium.h", ["proto/base/hash.c", "proto/base/keyring.c"], 2),
-    ("protobuf-c/*", ["proto/*.[ch]", "tests/unit/test_proto_*.c"], None),
+    ("protobuf-c/*", ["proto/*.[ch]", "tests/unit/proto/*.c"], None),
     ("*.pb-c.h", ["proto/*.c"], None),
     ("cmocka.h", ["tests/*"], None),
 ]
@@ -125,7 +126,7 @@ SYSTEM = """arpa/inet dirent dlfcn fcntl fnmatch getopt grp libgen linux/fs linu
 # what stands outside the lanes.
 NOT_LANE = [
     "proto/base/check.c", "proto/base/fault.c", "proto/base/hash.c", "proto/base/logger.c", "proto/base/mem.c",
-    "storage/lmdb_*.c", "storage/writer*.c", "storage/spool*.c", "storage/file_disk.c", "storage/lock_*.c",
+    "storage/lmdb/lmdb_*.c", "storage/writer*.c", "storage/spool*.c", "storage/journal/file_disk.c", "storage/lock_*.c",
     "storage/inspect*.c",
     "supervisor/*", "tests/*",
 ]
@@ -137,9 +138,9 @@ SEAM = {
     "chance": ("proto/base/loop.h", "getrandom getentropy arc4random arc4random_uniform randombytes_buf"),
     "threads": ("proto/base/loop.h or storage/writer.h", r"""pthread_\w+ thrd_\w+ mtx_\w+ cnd_\w+ sem_wait sem_post
         fork kill"""),
-    "files": ("storage/kv.h or shard/upload/bank.h", """open openat creat fopen fdopen fread fwrite read pread write pwrite
+    "files": ("storage/kv.h or shard/ports/bank.h", """open openat creat fopen fdopen fread fwrite read pread write pwrite
         close rename unlink fsync fdatasync mmap opendir stat fstat mkdir"""),
-    "the network": ("shard/transport.h", "socket connect bind listen accept send sendto recv recvfrom poll select"),
+    "the network": ("shard/ports/transport.h", "socket connect bind listen accept send sendto recv recvfrom poll select"),
     "the environment": ("a parameter", "getenv secure_getenv"),
 }
 
@@ -161,8 +162,8 @@ BANNED_BUT = [
     ("tests/*", "malloc calloc realloc setenv unsetenv atoi"),
     ("tests/*", "sscanf"),
     ("tests/sim/anomaly/memory.c", "longjmp"),  # A node ends here, and the program it is in does not.
-    ("supervisor/daemon/banks/pace.c", "clock_nanosleep"),  # A rate limit is time that passes, off the lane.
-    ("tests/unit/test_sup_uv_loop.c", "nanosleep"),  # Time that really passes is what it tests.
+    ("supervisor/banks/common/pace.c", "clock_nanosleep"),  # A rate limit is time that passes, off the lane.
+    ("tests/unit/supervisor/net/test_sup_uv_loop.c", "nanosleep"),  # Time that really passes is what it tests.
 ]
 
 # Greatest values that a format or the calendar gives: facts, not limits we chose.
@@ -204,8 +205,8 @@ def third_party_rule(header):
 def room_of(name):
     """The row of ROOMS that a file belongs to, or None."""
     for row in ROOMS:
-        # A room is one directory: its stars stand for no slash.
-        if any(name.count("/") == pattern.count("/") and fnmatch.fnmatch(name, pattern) for pattern in row[1]):
+        # "*" matches within one directory; "**" includes the directories below it.
+        if any(("**" in pattern or name.count("/") == pattern.count("/")) and fnmatch.fnmatch(name, pattern) for pattern in row[1]):
             return row
     return None
 

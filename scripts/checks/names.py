@@ -32,7 +32,7 @@ CTEST = re.compile(r"^(?:sim_anomaly|sim|cluster|attack|check)_(\w+)$")
 # files of either, and scenarios, are named without their extension.
 CMOCKA = re.compile(r"\bcmocka_unit_test\w*\((\w+)")
 DEFINED = re.compile(r"^def ((?:test|attack)_\w+)\(", re.MULTILINE)
-TEST_FILE = re.compile(r"^tests/(?:unit|cluster|attack|fuzz|sim/scenarios)/(\w+)(?:\.\w+)?$")
+TEST_FILE = re.compile(r"^tests/(?:unit[\w/]*|cluster|attack|fuzz|sim/scenarios)/(\w+)(?:\.\w+)?$")
 # Of libraft, and of nobody.
 ELSEWHERE = {"capacity_threshold", "module_verb"}
 BINARY = (".png", ".gz", ".zst", ".xz", ".bin")

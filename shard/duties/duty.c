@@ -2,7 +2,7 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "shard/ach/stream.h"
+#include "shard/ach/rules/stream.h"
 
 struct log_scope duty_scope(const struct duty_env *e)
 {

@@ -14,7 +14,7 @@
 #include "proto/command.h"
 #include "proto/base/logger.h"
 #include "proto/base/loop.h"
-#include "shard/ach/zone.h"
+#include "shard/ach/calendar/zone.h"
 #include "shard/duties/clock.h"
 #include "shard/duties/participant.h"
 #include "shard/engine/group.h"

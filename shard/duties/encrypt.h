@@ -8,7 +8,7 @@
  *   the bytes of a file       the file's SHA-256, after decrypting: state_kept_read()
  *
  * A new look-up belongs here, and what it stores must be made with a key and follow when the
- * key changes (shard/state/rekey.c). */
+ * key changes (shard/state/admin/rekey.c). */
 #ifndef SHARD_DUTIES_ENCRYPT_H
 #define SHARD_DUTIES_ENCRYPT_H
 

@@ -1,4 +1,4 @@
-/* Holds end when their time is over (shard/state/hold.h). Private to shard/.
+/* Holds end when their time is over (shard/state/holds/hold.h). Private to shard/.
  *
  * As ready leader, by a clock that the others confirm: a RELEASE that names the hold, or that asks for payments. apply looks at the
  * time that this command says, and at nobody's clock. */

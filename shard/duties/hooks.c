@@ -2,8 +2,8 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "shard/poster.h"
-#include "shard/state/receipt.h"
+#include "shard/ports/poster.h"
+#include "shard/state/files/receipt.h"
 
 /* Where the leader is with one receiver. */
 struct hook_walk {

@@ -1,7 +1,7 @@
 /* Fetching what the bank has for us. Private to shard/.
  *
  * While this replica is the ready leader it looks into each directory of the shard's `inbound` now and
- * then, and brings every file that is new into the log (shard/state/inbound.h says what counts as new).
+ * then, and brings every file that is new into the log (shard/state/inbound/inbound.h says what counts as new).
  * One thing is under way at a time: a request to the bank, a command, or a look at rows.
  *
  * - A directory is listed in pages, an errand each. Other directories get their turn between two pages, and a line that
@@ -21,7 +21,7 @@
 #define SHARD_DUTIES_INBOUND_H
 
 #include "shard/duties/duty.h"
-#include "shard/upload/bank.h"
+#include "shard/ports/bank.h"
 
 struct inbound_errand;
 struct inbound_pass;

@@ -3,7 +3,7 @@
 #define SHARD_DUTIES_INBOUND_ERRAND_H
 
 #include "shard/duties/inbound.h"
-#include "shard/state/inbound.h"
+#include "shard/state/inbound/inbound.h"
 
 /* Of a file's end, to see whether it is there. */
 #define INBOUND_TAIL_BYTES (2 * (ACH_RECORD_SIZE + 2))

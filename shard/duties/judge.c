@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "proto/transfer_wire.h"
-#include "shard/ach/admit.h"
-#include "shard/ach/intake.h"
-#include "shard/ach/validate.h"
+#include "shard/ach/rules/admit.h"
+#include "shard/ach/import/intake.h"
+#include "shard/ach/rules/validate.h"
 #include "shard/duties/note.h"
 #include "shard/duties/reversal.h"
 

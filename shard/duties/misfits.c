@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "proto/base/fault.h"
-#include "shard/ach/build.h"
-#include "shard/ach/check.h"
-#include "shard/ach/records.h"
-#include "shard/ach/verify.h"
+#include "shard/ach/build/build.h"
+#include "shard/ach/verify/check.h"
+#include "shard/ach/format/records.h"
+#include "shard/ach/verify/verify.h"
 
 /* --- One file ------------------------------------------------------------------------- */
 

@@ -9,7 +9,7 @@
 #define SHARD_DUTIES_MISFITS_H
 
 #include "proto/command.h"
-#include "shard/ach/build.h"
+#include "shard/ach/build/build.h"
 
 struct file_try {
     const struct settings *settings;

@@ -2,11 +2,11 @@
 
 #include <stdio.h>
 
-#include "shard/ach/intake.h"
-#include "shard/ach/order.h"
-#include "shard/ach/stream.h"
-#include "shard/ach/window.h"
-#include "shard/state/reversal.h"
+#include "shard/ach/import/intake.h"
+#include "shard/ach/build/order.h"
+#include "shard/ach/rules/stream.h"
+#include "shard/ach/calendar/window.h"
+#include "shard/state/transfers/reversal.h"
 
 /* A forecast, of which the last one is kept: payments come in thousands, and most of them go when
  * the one before does. */

@@ -2,7 +2,7 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "shard/state/inbound.h"
+#include "shard/state/inbound/inbound.h"
 
 struct rekey_work {
     struct work work;

@@ -1,5 +1,5 @@
 /* After a new key: what the shard has is encrypted with it, some transfers at a time
- * (shard/state/rekey.c). Private to shard/. */
+ * (shard/state/admin/rekey.c). Private to shard/. */
 #ifndef SHARD_DUTIES_REKEY_H
 #define SHARD_DUTIES_REKEY_H
 

@@ -1,5 +1,5 @@
 /* What was sent stands for its retention, and then goes: the leader looks now and then whether
- * anything may, and removes it some rows at a time (shard/state/retention.c). Private to shard/. */
+ * anything may, and removes it some rows at a time (shard/state/admin/retention.c). Private to shard/. */
 #ifndef SHARD_DUTIES_RETENTION_H
 #define SHARD_DUTIES_RETENTION_H
 

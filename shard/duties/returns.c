@@ -2,7 +2,7 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "shard/state/returns.h"
+#include "shard/state/inbound/returns.h"
 
 struct returns_work {
     struct work work;

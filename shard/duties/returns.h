@@ -1,12 +1,12 @@
 /* What the bank says of payments: the leader reads inbound files that are stored, some entries at a time, and has each
- * matched (shard/state/returns.h). It reads on while commands are under way, up to RETURNS_AT_ONCE: each names the place
+ * matched (shard/state/inbound/returns.h). It reads on while commands are under way, up to RETURNS_AT_ONCE: each names the place
  * where it begins, so one that is lost lets none behind it in, and then all begins anew from what the rows say. Private to
  * shard/. */
 #ifndef SHARD_DUTIES_RETURNS_H
 #define SHARD_DUTIES_RETURNS_H
 
 #include "shard/duties/duty.h"
-#include "shard/state/returns.h"
+#include "shard/state/inbound/returns.h"
 
 struct returns {
     struct duty_env *env;

@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "shard/ach/stream.h"
-#include "shard/ach/window.h"
+#include "shard/ach/rules/stream.h"
+#include "shard/ach/calendar/window.h"
 
 enum sg_err reversal_complete(struct duty_env *e, struct transfer *t, struct arena *a, char *why,
                               size_t why_size)

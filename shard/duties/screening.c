@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "shard/poster.h"
+#include "shard/ports/poster.h"
 
 #define NEVER INT64_MAX
 

@@ -3,15 +3,15 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "shard/ach/check.h"
-#include "shard/ach/name.h"
-#include "shard/ach/order.h"
-#include "shard/ach/totals.h"
-#include "shard/ach/window.h"
+#include "shard/ach/verify/check.h"
+#include "shard/ach/build/name.h"
+#include "shard/ach/build/order.h"
+#include "shard/ach/build/totals.h"
+#include "shard/ach/calendar/window.h"
 #include "shard/duties/misfits.h"
 #include "shard/duties/sealing.h"
-#include "shard/state/match.h"
-#include "shard/state/member.h"
+#include "shard/state/inbound/match.h"
+#include "shard/state/files/member.h"
 
 #define MINUTES_A_DAY 1440
 

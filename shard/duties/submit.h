@@ -12,7 +12,7 @@
 #define SHARD_DUTIES_SUBMIT_H
 
 #include "shard/duties/duty.h"
-#include "shard/ach/forecast.h"
+#include "shard/ach/calendar/forecast.h"
 #include "shard/duties/submission.h"
 #include "shard/duties/twins.h"
 #include "shard/duties/windows.h"

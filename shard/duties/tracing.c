@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "shard/tracer.h"
+#include "shard/ports/tracer.h"
 
 struct tracing {
     struct work work;

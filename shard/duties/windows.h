@@ -17,7 +17,7 @@
 #ifndef SHARD_DUTIES_WINDOWS_H
 #define SHARD_DUTIES_WINDOWS_H
 
-#include "shard/ach/window.h"
+#include "shard/ach/calendar/window.h"
 #include "shard/duties/duty.h"
 
 struct windows {

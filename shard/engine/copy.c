@@ -2,7 +2,7 @@
  *
  * Nothing runs of it meanwhile, and nothing is told: to the others it is one whose process stands still. All that the store
  * has of it is copied as it is, log, term, vote, marks, rows and files; so whoever opens the copy goes on as after a restart,
- * and Raft does not notice. Which of the two counts is for the owner to say (supervisor/node/relocate.c). */
+ * and Raft does not notice. Which of the two counts is for the owner to say (supervisor/node/control/relocate.c). */
 #include <string.h>
 
 #include "proto/base/mem.h"

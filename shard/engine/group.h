@@ -17,8 +17,8 @@
 #include "proto/base/logger.h"
 #include "proto/base/loop.h"
 #include "shard/engine/sleep.h"
-#include "shard/machine.h"
-#include "shard/transport.h"
+#include "shard/ports/machine.h"
+#include "shard/ports/transport.h"
 #include "storage/writer.h"
 
 struct group;
@@ -125,7 +125,7 @@ struct applied_row {
     uint64_t conf_index;
     struct span conf;
     struct digest digest; /* Chained over all that was applied. */
-    uint64_t set;         /* The set hash of the rows (shard/machine.h). */
+    uint64_t set;         /* The set hash of the rows (shard/ports/machine.h). */
     bool has_set;         /* false: written by a version that knew none. */
 };
 MUST_USE enum sg_err applied_row_get(struct rows *r, struct applied_row *out);
@@ -330,7 +330,7 @@ struct group_status {
     uint64_t first_index, last_index, commit_index, applied_index, mark_index;
     uint64_t ran_index;   /* Applied, flushed here or not: early answers reach this far. */
     struct digest digest; /* At applied_index. */
-    uint64_t set;         /* The set hash of the rows there (shard/machine.h). */
+    uint64_t set;         /* The set hash of the rows there (shard/ports/machine.h). */
     struct group_replica replicas[REPLICAS_MAX * 2];
     size_t replicas_count;
     uint64_t elections, snapshots_sent, snapshots_installed;

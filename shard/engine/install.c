@@ -1,6 +1,6 @@
 /* The installation of a snapshot in the store, a slice at a time.
  *
- *   clear   what lies at the place that is not the rows' (shard/machine.h) goes
+ *   clear   what lies at the place that is not the rows' (shard/ports/machine.h) goes
  *   write   the snapshot's rows go there
  *   switch  that place is the rows' from here on; log, mark, term and vote with it
  *

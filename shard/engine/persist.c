@@ -3,7 +3,7 @@
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
 #include "shard/engine/engine.h"
-#include "storage/log_change.h"
+#include "storage/journal/log_change.h"
 
 #define ENTRY_OVERHEAD_BYTES 64 /* What an entry costs the store besides its payload. */
 

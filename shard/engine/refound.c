@@ -3,7 +3,7 @@
  * Raft promises nothing about entries that no majority has any more; somebody has to say which state counts. Once that is
  * said, all voters begin with that state, as the founders of a group begin with the same first entry: each majority has it
  * then, so whoever is elected has it, and nothing is committed that contradicts it. A replica of before can't take
- * part: it has another identity, and no node listens to it (supervisor/node/forming.c). Where one group begins anew in a
+ * part: it has another identity, and no node listens to it (supervisor/node/cluster/forming.c). Where one group begins anew in a
  * cluster that runs, it is its term that keeps such a replica out (supervisor/catalog/restore.c). */
 #include "shard/engine/engine.h"
 #include "shard/engine/guards.h"

@@ -10,7 +10,7 @@
 #define SHARD_ENGINE_SLEEP_H
 
 #include "proto/base/loop.h"
-#include "shard/transport.h"
+#include "shard/ports/transport.h"
 
 struct dormitory;
 struct group;

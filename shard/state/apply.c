@@ -1,11 +1,11 @@
 #include <stdio.h>
 
 #include "proto/base/fault.h"
-#include "shard/state/counters.h"
+#include "shard/state/rows/counters.h"
 #include "shard/state/families.h"
-#include "shard/state/ledger.h"
-#include "shard/state/proposal.h"
-#include "shard/state/waiting.h"
+#include "shard/state/transfers/ledger.h"
+#include "shard/state/admin/proposal.h"
+#include "shard/state/transfers/waiting.h"
 
 static enum sg_err apply_kind(struct apply *a)
 {

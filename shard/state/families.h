@@ -10,7 +10,7 @@
 #ifndef SHARD_STATE_FAMILIES_H
 #define SHARD_STATE_FAMILIES_H
 
-#include "shard/state/effect.h"
+#include "shard/state/rows/effect.h"
 
 MUST_USE enum sg_err apply_submit(struct apply *a);
 /* The settings in force, by the rules of the command's level. SG_NOTFOUND: there are none yet. */

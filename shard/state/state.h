@@ -6,10 +6,10 @@
 #define SHARD_STATE_STATE_H
 
 #include "proto/rows.h"
-#include "shard/ach/build.h"
-#include "shard/ach/effective.h"
-#include "shard/ach/order.h"
-#include "shard/machine.h"
+#include "shard/ach/build/build.h"
+#include "shard/ach/calendar/effective.h"
+#include "shard/ach/build/order.h"
+#include "shard/ports/machine.h"
 
 /* See machine_ops.apply. result gets command_result_encode(). */
 MUST_USE enum sg_err state_apply(struct rows *rows, uint64_t index, uint64_t term, struct span command,
@@ -110,7 +110,7 @@ MUST_USE enum sg_err state_window_members(struct rows *r, const struct window_ro
 /* The same for one file, however many members wait: pending transfers are judged in
  * the order of acceptance, until more than one file's lines or cents are found or
  * SEALING_VISITS_MAX were judged. Then it goes on with the next call, if the file is not full.
- * All are of the first one's stream and lot (shard/ach/stream.h), and the settings become those of that stream. */
+ * All are of the first one's stream and lot (shard/ach/rules/stream.h), and the settings become those of that stream. */
 struct member_walk {
     uint64_t after; /* Go on behind this number: what lies before was judged; 0: begin. In and out. */
     bool more;      /* Answer: not all up to the window's last were judged. */
@@ -305,7 +305,7 @@ MUST_USE enum sg_err state_attempts_all(struct rows *r, uint64_t file, struct ar
  * replica), checked against the sealed SHA-256, size and totals.
  * SG_CONFLICT: they differ (why says how): never upload such a file.
  * SG_UNSUPPORTED: files of its level are built by earlier programs only (why says which
- * level): its bytes are with the replicas that were there (shard/keeper.h).
+ * level): its bytes are with the replicas that were there (shard/replica/keeper.h).
  * SG_NOKEY: r->keys does not have what its payments are encrypted with. */
 MUST_USE enum sg_err state_file_rebuild(struct rows *r, uint64_t file, struct bytes *out, char *why,
                                         size_t why_size);
@@ -330,7 +330,7 @@ void state_kept_encrypt(const struct rows *r, uint64_t file, uint32_t piece, uin
 MUST_USE enum sg_err state_file_compare(struct rows *r, uint64_t file, struct span bytes,
                                         uint64_t *size_bytes);
 
-/* A file as it goes to a bank that wants it encrypted (shard/state/encrypted.h): what is stored of
+/* A file as it goes to a bank that wants it encrypted (shard/state/files/encrypted.h): what is stored of
  * it, and whether that is all of it and for these keys. SG_NOTFOUND: nothing is. */
 MUST_USE enum sg_err state_encrypted(struct rows *r, uint64_t file, struct encrypted_row *out);
 bool state_is_encrypted_for(const struct encrypted_row *row, const struct gpg_settings *gpg);

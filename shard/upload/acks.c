@@ -6,7 +6,7 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "shard/ach/totals.h"
+#include "shard/ach/build/totals.h"
 #include "shard/upload/walk.h"
 
 /* One file at one endpoint, from the list to what is read. */

@@ -13,7 +13,7 @@
 #define SHARD_UPLOAD_ACKS_H
 
 #include "shard/duties/duty.h"
-#include "shard/upload/bank.h"
+#include "shard/ports/bank.h"
 
 struct acks {
     struct duty_env *env;

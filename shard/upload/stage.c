@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "proto/base/fault.h"
-#include "shard/state/life.h"
+#include "shard/state/rows/life.h"
 #include "shard/upload/steps.h"
 
 /* --- 0: what the log says ------------------------------------------------------- */

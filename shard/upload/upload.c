@@ -6,7 +6,7 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "shard/state/life.h"
+#include "shard/state/rows/life.h"
 
 static void proceed(struct uploads *us);
 

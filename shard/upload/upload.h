@@ -29,7 +29,7 @@
 #define SHARD_UPLOAD_UPLOAD_H
 
 #include "shard/duties/duty.h"
-#include "shard/upload/bank.h"
+#include "shard/ports/bank.h"
 #include "shard/upload/status.h"
 
 enum upload_step {

@@ -3,7 +3,7 @@
 #define SUPERVISOR_AUDIT_AUDIT_H
 
 #include "proto/audit.h"
-#include "shard/machine.h"
+#include "shard/ports/machine.h"
 
 /* See machine_ops.apply. A record whose process has written this sequence or a later one is passed
  * over. There is no result. */

@@ -25,7 +25,7 @@ enum verb_repeat {
     VERB_FOLDS  /* As VERB_AGAIN, and what was done the first time is answered as it was then. */
 };
 
-/* What a caller must be allowed to (supervisor/node/rights.c). Numbers are stored, as bits of a user's
+/* What a caller must be allowed to (supervisor/node/requests/rights.c). Numbers are stored, as bits of a user's
  * roles: append only. */
 enum verb_right {
     RIGHT_NONE, /* What nodes ask each other, and nobody else. */

@@ -2,7 +2,7 @@
 #ifndef SUPERVISOR_BASE_ZONEINFO_H
 #define SUPERVISOR_BASE_ZONEINFO_H
 
-#include "shard/ach/zone.h"
+#include "shard/ach/calendar/zone.h"
 
 /* "America/New_York": the zone, valid until the process ends; NULL when the
  * system has no such file or it cannot be understood. impl is not used. */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "proto/token.h"
+#include "proto/settings/token.h"
 #include "supervisor/catalog/rows.h"
 
 size_t catalog_row_key(enum catalog_kind kind, struct span name, uint8_t key[CATALOG_KEY_SIZE_MAX])

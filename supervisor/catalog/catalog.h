@@ -8,7 +8,7 @@
 #include "proto/base/keyring.h"
 #include "proto/operation.h"
 #include "proto/proposal.h"
-#include "shard/machine.h"
+#include "shard/ports/machine.h"
 
 /* Which of the shards with its immediate origin a shard is, by routing number from 0, and of how many. With streams a
  * shard has several origins: then it is among all shards that have one of them, and so on. */

@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "shard/ach/stream.h"
-#include "shard/ach/validate.h"
+#include "shard/ach/rules/stream.h"
+#include "shard/ach/rules/validate.h"
 
 enum sg_err judge_refuse(struct judge *j, const char *fmt, ...)
 {

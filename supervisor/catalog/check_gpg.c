@@ -1,5 +1,5 @@
 /* Can the keys of an endpoint be what is meant? Whether each node has them is asked by its probe; that
- * they are fingerprints, by whoever reads them (proto/settings.c). */
+ * they are fingerprints, by whoever reads them (proto/settings/settings.c). */
 #include "supervisor/catalog/check.h"
 
 enum sg_err check_gpg(struct judge *j, const struct gpg_settings *s, const char *name)

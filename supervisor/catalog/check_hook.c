@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "shard/state/event.h"
+#include "shard/state/rows/event.h"
 #include "supervisor/catalog/check.h"
 
 /* "https://host/path": nothing that would not be sent as it stands, and no password in it. */

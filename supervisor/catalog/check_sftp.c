@@ -1,5 +1,5 @@
 /* Can an SFTP endpoint be what is meant? Whether it can be reached is not asked here. */
-#include "proto/host_key.h"
+#include "proto/settings/host_key.h"
 #include "supervisor/catalog/check.h"
 
 static enum sg_err check_auth(struct judge *j, const struct sftp_settings *s, const char *name)

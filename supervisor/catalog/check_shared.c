@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "shard/ach/stream.h"
-#include "shard/ach/totals.h"
-#include "shard/ach/validate.h"
+#include "shard/ach/rules/stream.h"
+#include "shard/ach/build/totals.h"
+#include "shard/ach/rules/validate.h"
 #include "supervisor/catalog/check.h"
 
 /* --- ODFIs ------------------------------------------------------------------------- */

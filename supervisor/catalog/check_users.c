@@ -1,6 +1,6 @@
 #include <string.h>
 
-#include "proto/token.h"
+#include "proto/settings/token.h"
 #include "supervisor/base/verb.h"
 #include "supervisor/catalog/check.h"
 

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "proto/token.h"
-#include "shard/ach/stream.h"
+#include "proto/settings/token.h"
+#include "shard/ach/rules/stream.h"
 #include "supervisor/catalog/rows.h"
 
 CHECK_STATIC(offsetof(struct endpoint_settings, name) == 0, "catalog_find() looks there");

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/token.h"
+#include "proto/settings/token.h"
 #include "supervisor/catalog/rows.h"
 
 /* What export prints; all else is about nodes and moments. */

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "proto/token.h"
-#include "shard/ach/name.h"
-#include "shard/ach/stream.h"
+#include "proto/settings/token.h"
+#include "shard/ach/build/name.h"
+#include "shard/ach/rules/stream.h"
 #include "supervisor/catalog/rows.h"
 
 struct planner {

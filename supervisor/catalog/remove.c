@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/token.h"
+#include "proto/settings/token.h"
 #include "supervisor/catalog/rows.h"
 
 static void note(struct catalog_plan *out, struct arena *a, enum catalog_kind kind, struct span name)

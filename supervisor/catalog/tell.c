@@ -2,8 +2,8 @@
  * name. Pure. */
 #include <string.h>
 
-#include "proto/token.h"
-#include "shard/ach/stream.h"
+#include "proto/settings/token.h"
+#include "shard/ach/rules/stream.h"
 #include "supervisor/catalog/rows.h"
 
 const char *catalog_risk_name(enum catalog_risk risk)

@@ -9,7 +9,7 @@
 
 #include "supervisor/base/shell.h"
 #include "supervisor/cli/interrupt.h"
-#include "supervisor/cli/offline.h"
+#include "supervisor/cli/offline/offline.h"
 #include "supervisor/cli/verbs.h"
 #include "supervisor/client/client.h"
 #include "supervisor/client/monitor.h"

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "supervisor/cli/progress.h"
-#include "supervisor/cli/screen.h"
+#include "supervisor/cli/output/progress.h"
+#include "supervisor/cli/output/screen.h"
 #include "supervisor/cli/verbs.h"
 
 /* Signals belong to the process, so this does. */

@@ -3,7 +3,7 @@
 #define SUPERVISOR_CLI_VERBS_H
 
 #include "supervisor/cli/cli.h"
-#include "supervisor/cli/table.h"
+#include "supervisor/cli/output/table.h"
 
 /* A list within an answer, as a table. */
 struct layout_list {

@@ -34,7 +34,7 @@ struct connection_options {
         door; /* A node in this process (door.h), copied; address is only what it is called. NULL: a socket. */
     struct tls_identity *tls; /* NULL: in clear. Local sockets always are. */
     const char *cluster;      /* With tls: whose node it must be; NULL: any that the CA signed. */
-    /* What is shown first, by TLS and over local sockets only (proto/token.h); NULL: none. Copied. A node
+    /* What is shown first, by TLS and over local sockets only (proto/settings/token.h); NULL: none. Copied. A node
      * that refuses it answers each call so. */
     const char *token;
     /* The connection came up or broke; on the connections' thread. May be NULL. */

@@ -3,7 +3,7 @@
 #define SUPERVISOR_CLIENT_TOKEN_FILE_H
 
 #include "proto/base/err.h"
-#include "proto/token.h"
+#include "proto/settings/token.h"
 
 /* SG_IO; SG_REFUSED: others may read the file; SG_INVALID: no token is in it. why names the file and
  * what to do; out is empty then. The caller wipes out when he needs it no more. */

@@ -2,7 +2,7 @@
 #ifndef SUPERVISOR_CONFIG_CALENDAR_YAML_H
 #define SUPERVISOR_CONFIG_CALENDAR_YAML_H
 
-#include "proto/settings.h"
+#include "proto/settings/settings.h"
 #include "supervisor/config/yaml_tree.h"
 
 bool calendar_yaml_read(struct yaml_reader *r, const struct yaml_pair *pair, struct calendar_settings *out);

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "proto/proposal.h"
-#include "proto/token.h"
+#include "proto/settings/token.h"
 #include "supervisor/base/verb.h"
 #include "supervisor/config/calendar_yaml.h"
 #include "supervisor/config/cluster_yaml.h"

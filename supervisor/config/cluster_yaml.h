@@ -2,7 +2,7 @@
 #ifndef SUPERVISOR_CONFIG_CLUSTER_YAML_H
 #define SUPERVISOR_CONFIG_CLUSTER_YAML_H
 
-#include "proto/settings.h"
+#include "proto/settings/settings.h"
 
 /* Defaults are filled in (line ends lf, max_lines, confirm hash, verify_window
  * 24h, windows on banking-days ...); names are not resolved and nothing is

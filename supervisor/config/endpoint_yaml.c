@@ -1,7 +1,7 @@
 #include "supervisor/config/endpoint_yaml.h"
 
 static const char *const kind_words[] = {"directory", "sftp", "ftp", "ftps", "program", NULL};
-/* By the enums of proto/settings.h; the first is the default. */
+/* By the enums of proto/settings/settings.h; the first is the default. */
 static const char *const rename_words[] = {"auto", "posix", "v3", "none", NULL};
 static const char *const on_doubt_words[] = {"hold", "resend", NULL};
 static const char *const final_exists_words[] = {"hold", "overwrite", NULL};

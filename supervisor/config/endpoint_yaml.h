@@ -2,7 +2,7 @@
 #ifndef SUPERVISOR_CONFIG_ENDPOINT_YAML_H
 #define SUPERVISOR_CONFIG_ENDPOINT_YAML_H
 
-#include "proto/settings.h"
+#include "proto/settings/settings.h"
 #include "supervisor/config/yaml_tree.h"
 
 /* With defaults, and the keys of its kind only. */

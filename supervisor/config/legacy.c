@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "proto/base/limits.h"
-#include "storage/file_disk.h"
+#include "storage/journal/file_disk.h"
 
 #define MARK "created-by-0.1.0"
 

@@ -5,7 +5,7 @@
 
 #include "supervisor/base/address.h"
 #include "supervisor/catalog/catalog.h"
-#include "supervisor/config/gateway_yaml.h"
+#include "supervisor/achgateway/settings/gateway_yaml.h"
 #include "supervisor/config/legacy.h"
 #include "supervisor/config/log_yaml.h"
 #include "supervisor/config/text_file.h"

@@ -2,15 +2,15 @@
 #ifndef SUPERVISOR_DAEMON_DAEMON_IMPL_H
 #define SUPERVISOR_DAEMON_DAEMON_IMPL_H
 
-#include "supervisor/daemon/banks/bank_agent.h"
+#include "supervisor/banks/agent/bank_agent.h"
 #include "supervisor/daemon/certificates.h"
 #include "supervisor/daemon/daemon.h"
-#include "supervisor/daemon/http/http.h"
-#include "supervisor/daemon/intake.h"
+#include "supervisor/http/http.h"
+#include "supervisor/daemon/jobs/intake.h"
 #include "supervisor/daemon/notify.h"
-#include "supervisor/daemon/participants.h"
-#include "supervisor/daemon/peers.h"
-#include "supervisor/daemon/posts/posts.h"
+#include "supervisor/daemon/jobs/participants.h"
+#include "supervisor/peers/peers.h"
+#include "supervisor/webhooks/posts.h"
 #include "supervisor/daemon/server.h"
 #include "supervisor/machine/findings.h"
 #include "supervisor/net/uv_loop.h"

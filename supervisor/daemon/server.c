@@ -11,7 +11,7 @@
 #include "proto/base/loop.h"
 #include "proto/base/mem.h"
 #include "proto/client.h"
-#include "proto/token.h"
+#include "proto/settings/token.h"
 #include "supervisor/net/stream.h"
 #include "supervisor/net/uv_loop.h"
 

@@ -66,7 +66,7 @@ MUST_USE enum sg_err server_open(const struct server_options *options, struct se
  * REPLY_SIZE_MAX_BYTES (CHECKed). */
 void server_reply(struct server_call *call, struct bytes *reply);
 /* Who asks, as it has proved, also when he has gone: "user/alice", "uid/1000", by a token
- * (proto/token.h); "" for anybody. */
+ * (proto/settings/token.h); "" for anybody. */
 const char *server_caller(const struct server_call *call);
 /* From where: an address without a port; "" over a local socket. */
 const char *server_caller_host(const struct server_call *call);

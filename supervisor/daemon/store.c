@@ -10,11 +10,11 @@
 
 #include "proto/base/logger.h"
 #include "shard/engine/group.h"
-#include "storage/file_disk.h"
-#include "storage/lmdb_lock.h"
-#include "storage/lmdb_trap.h"
-#include "storage/remains.h"
-#include "supervisor/node/identity.h"
+#include "storage/journal/file_disk.h"
+#include "storage/lmdb/lmdb_lock.h"
+#include "storage/lmdb/lmdb_trap.h"
+#include "storage/lmdb/remains.h"
+#include "supervisor/node/cluster/identity.h"
 
 #define DATA_NAME "data.mdb" /* LMDB's names. */
 #define READERS_NAME "lock.mdb"
@@ -189,7 +189,7 @@ static enum sg_err mend(const struct lmdb_options *options, const struct names *
     err = is_suspect ? lmdb_pages_check(&pages, damage, sizeof damage)
                      : lmdb_pages_check_ends(&pages, damage, sizeof damage);
     if (err == SG_OK && is_suspect && access(names->distrusted, F_OK) == 0) {
-        /* The others have all that it had (supervisor/node/lane.c). */
+        /* The others have all that it had (supervisor/node/lane/lane.c). */
         (void)snprintf(damage, sizeof damage,
                        "LMDB met damage in it although all its pages had been found whole");
         err = SG_CORRUPT;

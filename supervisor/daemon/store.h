@@ -3,12 +3,12 @@
  * A bit that flips in a header or a pointer of the store's tree ends the process, at each
  * start anew, and what hangs on it can be neither read nor removed. Nothing is lost by it
  * that the other nodes have not: so a new store is made of what Raft and this directory
- * must not forget (storage/remains.h), and the rest comes from the others. */
+ * must not forget (storage/lmdb/remains.h), and the rest comes from the others. */
 #ifndef SUPERVISOR_DAEMON_STORE_H
 #define SUPERVISOR_DAEMON_STORE_H
 
-#include "storage/disk.h"
-#include "storage/lmdb_kv.h"
+#include "storage/journal/disk.h"
+#include "storage/lmdb/lmdb_kv.h"
 
 /* Like lmdb_kv_open(), for writing. The store is looked at before, page by page, when the last
  * process that had it open died of a damaged page, and when it can't be opened. If it is

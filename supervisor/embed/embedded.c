@@ -8,7 +8,7 @@
 #include "proto/base/mem.h"
 #include "proto/client.h"
 #include "shardgate/node.h"
-#include "storage/lmdb_trap.h"
+#include "storage/lmdb/lmdb_trap.h"
 #include "supervisor/base/memory.h"
 #include "supervisor/client/client.h"
 #include "supervisor/client/door.h"

@@ -7,8 +7,8 @@
 
 #include <jansson.h>
 
-#include "shard/ach/put.h"
-#include "shard/ach/records.h"
+#include "shard/ach/format/put.h"
+#include "shard/ach/format/records.h"
 
 #define WHERE_SIZE 96
 

@@ -2,7 +2,7 @@
  *
  * A file may hold more than one request or one entry of the log takes, so no single step of the cluster takes it
  * in. What is done instead: everything that a leader would refuse is found out before anything is sent, by its own
- * settings and rules (shard/ach/intake.h); then the first payment goes alone. Its id is that of the file, and its metadata
+ * settings and rules (shard/ach/import/intake.h); then the first payment goes alone. Its id is that of the file, and its metadata
  * has the hash of the whole: of two files with one id one wins, whoever sends them, and of the other nothing is taken.
  * The rest follows under ids of its own, so that the same file again completes what a crash has cut off.
  *
@@ -10,7 +10,7 @@
 #ifndef SUPERVISOR_INPUT_ACH_SUBMISSION_H
 #define SUPERVISOR_INPUT_ACH_SUBMISSION_H
 
-#include "shard/ach/intake.h"
+#include "shard/ach/import/intake.h"
 #include "supervisor/input/submission.h"
 
 struct ach_submission {

@@ -2,11 +2,11 @@
 
 #include <stdlib.h>
 
-#include "shard/ach/refusal.h"
+#include "shard/ach/rules/refusal.h"
 #include "proto/base/mem.h"
 #include "proto/rows.h"
-#include "supervisor/verbs/view_json.h"
-#include "supervisor/verbs/view.h"
+#include "supervisor/verbs/views/view_json.h"
+#include "supervisor/verbs/views/view.h"
 
 static const char *const verdict_names[VERDICTS] = {"not_sent",    "accepted", "folded", "rejected",
                                                     "unavailable", "refused",  "unknown"};

@@ -9,7 +9,7 @@
 
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
-#include "shard/ach/form.h"
+#include "shard/ach/format/form.h"
 #include "supervisor/base/json_size.h"
 #include "supervisor/input/json_plain.h"
 #include "supervisor/input/json_split.h"

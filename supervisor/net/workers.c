@@ -115,7 +115,7 @@ void workers_thread(pthread_t *thread, void *(*fn)(void *arg), void *arg)
     sigset_t before;
     (void)sigfillset(&all);
     /* A fault is the thread's own: blocked, it would end the process past its handler
-     * (storage/lmdb_trap.h). */
+     * (storage/lmdb/lmdb_trap.h). */
     (void)sigdelset(&all, SIGSEGV);
     (void)sigdelset(&all, SIGBUS);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);

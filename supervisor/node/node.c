@@ -5,16 +5,16 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/base/batch_cache.h"
-#include "supervisor/node/call.h"
-#include "supervisor/node/forming.h"
-#include "supervisor/node/identity.h"
-#include "supervisor/node/known.h"
+#include "supervisor/node/requests/call.h"
+#include "supervisor/node/cluster/forming.h"
+#include "supervisor/node/cluster/identity.h"
+#include "supervisor/node/cluster/known.h"
 #include "supervisor/node/node_impl.h"
-#include "supervisor/node/reconcile.h"
-#include "supervisor/node/rehearse.h"
-#include "supervisor/node/node_keys.h"
-#include "supervisor/node/steer.h"
-#include "supervisor/node/upgrade.h"
+#include "supervisor/node/control/reconcile.h"
+#include "supervisor/node/control/rehearse.h"
+#include "supervisor/node/cluster/node_keys.h"
+#include "supervisor/node/control/steer.h"
+#include "supervisor/node/cluster/upgrade.h"
 
 static const char *const state_names[NODE_STATES] = {
     [NODE_FORMING] = "forming", [NODE_RUNNING] = "running", [NODE_REFUSED] = "refused",

@@ -15,12 +15,12 @@
 #include "proto/frame.h"
 #include "proto/base/hash.h"
 #include "proto/base/loop.h"
-#include "shard/ach/zone.h"
-#include "shard/upload/bank.h"
-#include "storage/disk.h"
+#include "shard/ach/calendar/zone.h"
+#include "shard/ports/bank.h"
+#include "storage/journal/disk.h"
 #include "storage/kv.h"
 #include "supervisor/config/founder.h"
-#include "supervisor/node/link.h"
+#include "supervisor/node/lane/link.h"
 
 struct node;
 struct poster;
@@ -118,7 +118,7 @@ void node_peer_up(struct node *n, uint64_t peer);
 void node_peer_down(struct node *n, uint64_t peer);
 
 /* An encoded request of a client (borrowed). who: as it has proved, "user/alice" or by a token
- * (proto/token.h); "": nobody knows; NULL: this machine's own, who may do everything. from: its address,
+ * (proto/settings/token.h); "": nobody knows; NULL: this machine's own, who may do everything. from: its address,
  * "" on this machine. reply is called exactly once, on
  * this loop, with an encoded reply that is taken over, perhaps before this returns. */
 void node_request(struct node *n, const char *who, const char *from, struct span request,

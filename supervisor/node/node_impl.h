@@ -6,15 +6,15 @@
 
 #include "proto/base/logger.h"
 #include "supervisor/catalog/catalog.h"
-#include "supervisor/node/audit.h"
-#include "supervisor/node/known.h"
-#include "supervisor/node/lane.h"
-#include "supervisor/node/members.h"
+#include "supervisor/node/requests/audit.h"
+#include "supervisor/node/cluster/known.h"
+#include "supervisor/node/lane/lane.h"
+#include "supervisor/node/cluster/members.h"
 #include "supervisor/node/node.h"
-#include "supervisor/node/placing.h"
-#include "supervisor/node/reach.h"
-#include "supervisor/node/relocate.h"
-#include "supervisor/node/route.h"
+#include "supervisor/node/control/placing.h"
+#include "supervisor/node/cluster/reach.h"
+#include "supervisor/node/control/relocate.h"
+#include "supervisor/node/requests/route.h"
 
 /* How a lane's leaving goes to and fro between its loop and lane 0. */
 struct left_note {

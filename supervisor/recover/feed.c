@@ -5,8 +5,8 @@
 
 #include "proto/base/mem.h"
 #include "shard/engine/group.h"
-#include "shard/restore.h"
-#include "shard/state/keys.h"
+#include "shard/replica/restore.h"
+#include "shard/state/rows/keys.h"
 #include "supervisor/catalog/rows.h"
 
 #define ENTRY_HEAD_SIZE 9 /* Of ARCHIVE_ENTRY: term and type. */

@@ -1,4 +1,4 @@
-/* One shard of a backup, as it is given to nodes that run: in the pieces of shard/restore.h.
+/* One shard of a backup, as it is given to nodes that run: in the pieces of shard/replica/restore.h.
  *
  * The same backup gives the same pieces, whoever reads it and when, so that another tool can go on where one has ended. Only
  * one of them is in memory at a time. All of this blocks. */

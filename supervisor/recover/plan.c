@@ -10,7 +10,7 @@
 #include "proto/audit.h"
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
-#include "storage/mem_kv.h"
+#include "storage/memory/mem_kv.h"
 #include "supervisor/base/json_size.h"
 #include "supervisor/catalog/catalog.h"
 #include "supervisor/recover/load.h"

@@ -11,7 +11,7 @@
 #include "storage/log.h"
 #include "storage/own_lanes.h"
 #include "supervisor/catalog/catalog.h"
-#include "supervisor/node/identity.h"
+#include "supervisor/node/cluster/identity.h"
 
 struct taking {
     struct archive_writer *w;
@@ -131,7 +131,7 @@ static enum sg_err put_entries(struct taking *t)
     return err;
 }
 
-/* The bytes of sealed files: a later program may build them no more. Damaged ones are built anew or asked for (shard/keeper.h).
+/* The bytes of sealed files: a later program may build them no more. Damaged ones are built anew or asked for (shard/replica/keeper.h).
  * How far this node has copied events to its audit_dir is its own. */
 static enum sg_err put_kept(struct taking *t)
 {

@@ -4,10 +4,10 @@
 
 #include <jansson.h>
 
-#include "supervisor/node/call.h"
+#include "supervisor/node/requests/call.h"
 #include "supervisor/node/node_impl.h"
-#include "supervisor/verbs/view.h"
-#include "supervisor/verbs/view_symptoms.h"
+#include "supervisor/verbs/views/view.h"
+#include "supervisor/verbs/views/view_symptoms.h"
 
 /* Ends the call with the document; takes the reference. */
 void call_document(struct call *c, json_t *document);

@@ -2,7 +2,7 @@
 #ifndef SUPERVISOR_VERBS_VERBS_H
 #define SUPERVISOR_VERBS_VERBS_H
 
-#include "supervisor/node/call.h"
+#include "supervisor/node/requests/call.h"
 
 /* --- verbs_node.c, verbs_list.c: any node, from what it knows itself. ----------- */
 void verb_ping(struct call *c, struct lane_slot *slot);

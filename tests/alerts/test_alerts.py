@@ -25,7 +25,7 @@ def read(path):
 
 def figures():
     """What a node writes."""
-    text = read("supervisor/verbs/verbs_metrics.c") + read("supervisor/verbs/metrics.c")
+    text = read("supervisor/verbs/metrics/verbs_metrics.c") + read("supervisor/verbs/metrics/metrics.c")
     names = set(re.findall(r'metrics_(?:family|gauge)\([\w>.-]+,\s*"(\w+)"', text)) | set(re.findall(r'\{"(\w+)", \w+,', text))
     names |= {name + "_total" for name in re.findall(r'metrics_counter\(\w+, \w+, "(\w+)"', text)}
     for name in re.findall(r'\{"(\w+_seconds)",\s*"', text):

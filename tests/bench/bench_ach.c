@@ -8,10 +8,10 @@
 #include <time.h>
 
 #include "proto/base/mem.h"
-#include "shard/ach/build.h"
-#include "shard/ach/order.h"
-#include "shard/ach/parse.h"
-#include "shard/ach/verify.h"
+#include "shard/ach/build/build.h"
+#include "shard/ach/build/order.h"
+#include "shard/ach/format/parse.h"
+#include "shard/ach/verify/verify.h"
 
 #define TRANSFERS 9900
 #define ROUNDS_DEFAULT 200

@@ -20,7 +20,7 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/client/connection.h"
-#include "supervisor/daemon/peers.h"
+#include "supervisor/peers/peers.h"
 #include "supervisor/daemon/server.h"
 #include "supervisor/net/tls.h"
 #include "supervisor/net/uv_loop.h"

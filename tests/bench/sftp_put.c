@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "proto/base/mem.h"
-#include "supervisor/daemon/banks/sftp.h"
-#include "supervisor/daemon/banks/tcp_connect.h"
+#include "supervisor/banks/sftp/sftp.h"
+#include "supervisor/banks/common/tcp_connect.h"
 
 #define WITNESS "which file, which attempt\n"
 

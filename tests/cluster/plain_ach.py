@@ -59,7 +59,7 @@ def _sums(transfers):
 
 def build(transfers, bank, companies, at, modifier, first_trace):
     """bank: routing_number, destination_name, origin_name. companies: {originator: (name, identification)}. Batches stand
-    in the order that shard/ach/order.h promises; the rules leave it open."""
+    in the order that shard/ach/build/order.h promises; the rules leave it open."""
     secs = ["PPD", "CCD", "CTX", "WEB", "TEL", "ARC", "BOC", "POP", "RCK"]
     aba, today = bank["routing_number"], at.date()
     due = [t for t in transfers if effective(t, today)]

@@ -12,7 +12,7 @@
 #include "proto/frame.h"
 #include "proto/base/hash.h"
 #include "proto/rows.h"
-#include "proto/token.h"
+#include "proto/settings/token.h"
 #include "supervisor/net/stream.h"
 #include "tests/support/ach_sample.h"
 #include "tests/support/state_rig.h"

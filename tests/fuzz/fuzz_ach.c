@@ -4,12 +4,12 @@
  * that. */
 #include <string.h>
 
-#include "shard/ach/build.h"
-#include "shard/ach/check.h"
-#include "shard/ach/intake.h"
-#include "shard/ach/order.h"
-#include "shard/ach/parse.h"
-#include "shard/ach/verify.h"
+#include "shard/ach/build/build.h"
+#include "shard/ach/verify/check.h"
+#include "shard/ach/import/intake.h"
+#include "shard/ach/build/order.h"
+#include "shard/ach/format/parse.h"
+#include "shard/ach/verify/verify.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/ach_sample.h"
 

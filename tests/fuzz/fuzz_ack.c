@@ -1,6 +1,6 @@
 /* A bank's texts about our files: what is said comes in the order of its lines, names a file and an answer or else is a
  * fault, and never rejects a whole file by a line about one batch. */
-#include "shard/ach/ack.h"
+#include "shard/ach/inbound/ack.h"
 #include "tests/fuzz/fuzz.h"
 
 static void read_by(struct span text, const char *const *patterns, size_t count, bool is_by_batch)

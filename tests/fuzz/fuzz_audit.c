@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "proto/base/hash.h"
-#include "storage/mem_kv.h"
+#include "storage/memory/mem_kv.h"
 #include "supervisor/audit/audit.h"
 #include "tests/fuzz/fuzz.h"
 

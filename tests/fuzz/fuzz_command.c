@@ -4,7 +4,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "shard/state/state.h"
-#include "storage/mem_kv.h"
+#include "storage/memory/mem_kv.h"
 #include "tests/fuzz/fuzz.h"
 #include "tests/support/state_rig.h"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "proto/base/check.h"
-#include "supervisor/daemon/banks/ftp_text.h"
+#include "supervisor/banks/ftp/ftp_text.h"
 #include "tests/fuzz/fuzz.h"
 
 static struct span next_line(struct span *in)

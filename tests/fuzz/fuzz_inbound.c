@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "shard/ach/inbound.h"
-#include "shard/ach/parse.h"
+#include "shard/ach/inbound/inbound.h"
+#include "shard/ach/format/parse.h"
 #include "tests/fuzz/fuzz.h"
 
 struct reading {

@@ -7,8 +7,8 @@
 
 #include "proto/base/hash.h"
 #include "proto/base/limits.h"
-#include "storage/log_change.h"
-#include "storage/mem_disk.h"
+#include "storage/journal/log_change.h"
+#include "storage/memory/mem_disk.h"
 #include "tests/fuzz/fuzz.h"
 
 #define EPOCH 7u

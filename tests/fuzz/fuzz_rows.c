@@ -1,7 +1,7 @@
 /* Stored rows and settings: decoders that see what a disk holds. */
 #include "proto/catalog.h"
 #include "proto/rows.h"
-#include "proto/settings.h"
+#include "proto/settings/settings.h"
 #include "shard/engine/group.h"
 #include "tests/fuzz/fuzz.h"
 

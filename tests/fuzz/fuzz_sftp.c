@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "proto/base/check.h"
-#include "shard/upload/bank.h"
-#include "supervisor/daemon/banks/sftp_call.h"
-#include "supervisor/daemon/banks/sftp_together.h"
+#include "shard/ports/bank.h"
+#include "supervisor/banks/sftp/sftp_call.h"
+#include "supervisor/banks/sftp/sftp_together.h"
 #include "tests/fuzz/fuzz.h"
 
 static bool swallow(void *impl, const void *p, size_t n)

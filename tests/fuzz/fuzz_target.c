@@ -1,5 +1,5 @@
 /* What an HTTP request is for: what is read holds no control characters and no empty parts, and names come once. */
-#include "supervisor/daemon/http/target.h"
+#include "supervisor/http/target.h"
 #include "tests/fuzz/fuzz.h"
 
 static void check_text(struct span s)

@@ -2,7 +2,7 @@
  * gives who shows it, which has no room for anything else. */
 #include <string.h>
 
-#include "proto/token.h"
+#include "proto/settings/token.h"
 #include "tests/fuzz/fuzz.h"
 
 static void shown(struct span text)

@@ -1,5 +1,5 @@
 /* A bank's archives: whole files come out, within the limits, or a sentence that says why not. */
-#include "supervisor/daemon/banks/unpack.h"
+#include "supervisor/banks/common/unpack.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

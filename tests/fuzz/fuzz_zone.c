@@ -1,5 +1,5 @@
 /* Time zone files, and local time by what they say. */
-#include "shard/ach/zone.h"
+#include "shard/ach/calendar/zone.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

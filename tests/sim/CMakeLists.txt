@@ -7,8 +7,8 @@ file(GLOB sim_sources CONFIGURE_DEPENDS *.c)
 set(world_sources ${sim_sources})
 list(FILTER world_sources EXCLUDE REGEX "/(main|heap|memory)\\.c$")
 add_library(sim_world OBJECT ${world_sources}
-    ${CMAKE_SOURCE_DIR}/storage/mem_kv.c ${CMAKE_SOURCE_DIR}/storage/mem_tree.c
-    ${CMAKE_SOURCE_DIR}/storage/mem_disk.c
+    ${CMAKE_SOURCE_DIR}/storage/memory/mem_kv.c ${CMAKE_SOURCE_DIR}/storage/memory/mem_tree.c
+    ${CMAKE_SOURCE_DIR}/storage/memory/mem_disk.c
     ${CMAKE_SOURCE_DIR}/tests/support/ach_returned.c)
 target_link_libraries(sim_world PRIVATE shardgate_flags supervisor shardgate_raft)
 target_compile_definitions(sim_world PRIVATE

@@ -485,7 +485,7 @@ void bank_travel(struct sim_lane *l, struct bank_request *r, struct bank_errand 
     /* Its address is on no list of the bank's, or it has no keys for it. */
     bool is_unlisted = p->bank_lost == h->index + 1 ||
                        (p->gpgless == h->index + 1 && (r->op == BANK_PROBE || r->op == BANK_ENCRYPT));
-    /* As supervisor/daemon/banks/pace.h: its sender stood still before it came here. */
+    /* As supervisor/banks/common/pace.h: its sender stood still before it came here. */
     bool is_too_late = r->not_after_ms != 0 && loop_now_ms(&l->loop) > r->not_after_ms;
     bool may_fail = r->op != BANK_UNPACK; /* Who has the keys has them for each try. */
     if (is_unlisted || is_too_late || (!s->calm && may_fail && sim_chance(s, p->bank_fails))) {

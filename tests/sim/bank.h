@@ -3,7 +3,7 @@
 #ifndef TESTS_SIM_BANK_H
 #define TESTS_SIM_BANK_H
 
-#include "supervisor/daemon/banks/bank_agent.h"
+#include "supervisor/banks/agent/bank_agent.h"
 #include "tests/sim/sim.h"
 
 struct errand;

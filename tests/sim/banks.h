@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 #include "proto/base/bytes.h"
-#include "shard/upload/bank.h"
+#include "shard/ports/bank.h"
 
 struct sim;
 struct sim_host;

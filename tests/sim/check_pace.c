@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "supervisor/node/node_impl.h"
-#include "supervisor/node/pace.h"
+#include "supervisor/node/lane/pace.h"
 #include "tests/sim/check.h"
 
 /* The catalog is opened as its node starts, before anything else can wait: it reads its

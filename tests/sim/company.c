@@ -12,11 +12,11 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "shard/ach/build.h"
-#include "shard/ach/calendar.h"
-#include "shard/ach/intake.h"
-#include "shard/ach/order.h"
-#include "shard/ach/zone.h"
+#include "shard/ach/build/build.h"
+#include "shard/ach/calendar/calendar.h"
+#include "shard/ach/import/intake.h"
+#include "shard/ach/build/order.h"
+#include "shard/ach/calendar/zone.h"
 #include "shard/state/state.h"
 
 #define TRIES 6u

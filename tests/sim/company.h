@@ -2,7 +2,7 @@
 #ifndef TESTS_SIM_COMPANY_H
 #define TESTS_SIM_COMPANY_H
 
-#include "shard/ach/parse.h"
+#include "shard/ach/format/parse.h"
 #include "shard/state/state.h"
 #include "tests/sim/sim.h"
 

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "proto/base/check.h"
-#include "shard/ach/zone.h"
+#include "shard/ach/calendar/zone.h"
 #include "supervisor/node/node_impl.h"
 #include "tests/sim/access.h"
 #include "tests/sim/company.h"

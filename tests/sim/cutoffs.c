@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "shard/ach/window.h"
+#include "shard/ach/calendar/window.h"
 #include "shard/state/state.h"
 #include "tests/sim/sim.h"
 

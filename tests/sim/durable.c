@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "storage/log_change.h"
-#include "storage/replay.h"
+#include "storage/journal/log_change.h"
+#include "storage/journal/replay.h"
 
 /* A record whose flush was answered, and that the store may not have. */
 struct kept_record {

@@ -3,7 +3,7 @@
 #ifndef TESTS_SIM_DURABLE_H
 #define TESTS_SIM_DURABLE_H
 
-#include "storage/mem_disk.h"
+#include "storage/memory/mem_disk.h"
 #include "tests/sim/sim.h"
 
 #define JOURNAL_SEGMENT_SMALL (1u << 20) /* So that each is used again. */

@@ -17,7 +17,7 @@
 #include "proto/audit.h"
 #include "proto/base/mem.h"
 #include "storage/own_lanes.h"
-#include "supervisor/node/identity.h"
+#include "supervisor/node/cluster/identity.h"
 #include "supervisor/recover/load.h"
 #include "supervisor/recover/refound.h"
 #include "supervisor/recover/take.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "shard/state/inbound.h"
+#include "shard/state/inbound/inbound.h"
 #include "tests/sim/bank.h"
 #include "tests/sim/inbound.h"
 #include "tests/sim/rows.h"

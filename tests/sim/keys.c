@@ -6,7 +6,7 @@
 
 #include "storage/log.h"
 #include "supervisor/node/node_impl.h"
-#include "supervisor/node/node_keys.h"
+#include "supervisor/node/cluster/node_keys.h"
 #include "tests/sim/check.h"
 #include "tests/sim/keys.h"
 

@@ -6,7 +6,7 @@
 
 #include "proto/base/mem.h"
 #include "storage/log.h"
-#include "supervisor/node/identity.h"
+#include "supervisor/node/cluster/identity.h"
 #include "supervisor/node/node_impl.h"
 #include "tests/sim/lanes.h"
 

@@ -5,7 +5,7 @@
 
 #include "proto/base/mem.h"
 #include "proto/traceparent.h"
-#include "shard/ach/zone.h"
+#include "shard/ach/calendar/zone.h"
 #include "tests/sim/access.h"
 #include "tests/sim/company.h"
 #include "tests/sim/rejected.h"

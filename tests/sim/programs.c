@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "shard/poster.h"
+#include "shard/ports/poster.h"
 #include "tests/sim/programs.h"
 #include "tests/sim/rows.h"
 

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "shard/ach/parse.h"
-#include "shard/ach/records.h"
-#include "shard/ach/verify_part.h"
+#include "shard/ach/format/parse.h"
+#include "shard/ach/format/records.h"
+#include "shard/ach/verify/verify_part.h"
 #include "tests/sim/bank.h"
 #include "tests/sim/returned.h"
 

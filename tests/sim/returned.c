@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "shard/ach/records.h"
-#include "shard/ach/verify_part.h"
-#include "shard/state/inbound.h"
+#include "shard/ach/format/records.h"
+#include "shard/ach/verify/verify_part.h"
+#include "shard/state/inbound/inbound.h"
 #include "tests/sim/bank.h"
 #include "tests/sim/inbound.h"
 #include "tests/support/ach_returned.h"

@@ -5,7 +5,7 @@
  * accepted when it comes again. */
 #include <inttypes.h>
 
-#include "shard/ach/text.h"
+#include "shard/ach/format/text.h"
 #include "shard/state/state.h"
 #include "tests/sim/sim.h"
 

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "shard/ach/parse.h"
-#include "shard/ach/verify.h"
+#include "shard/ach/format/parse.h"
+#include "shard/ach/verify/verify.h"
 #include "shard/engine/engine.h"
 #include "tests/sim/company.h"
 #include "tests/sim/fire.h"

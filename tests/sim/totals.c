@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "shard/ach/verify.h"
+#include "shard/ach/verify/verify.h"
 #include "tests/sim/sim.h"
 
 static const char suffix[] = ".totals";

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "shard/ach/records.h"
+#include "shard/ach/format/records.h"
 
 #define LINE (ACH_RECORD_SIZE + 1)
 

@@ -3,7 +3,7 @@
 #ifndef TESTS_SUPPORT_ACH_SAMPLE_H
 #define TESTS_SUPPORT_ACH_SAMPLE_H
 
-#include "shard/ach/file.h"
+#include "shard/ach/format/file.h"
 
 #define ACH_SAMPLE_TRANSFERS 4
 

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "shard/state/inbound.h"
-#include "shard/state/returns.h"
+#include "shard/state/inbound/inbound.h"
+#include "shard/state/inbound/returns.h"
 
 struct command_result at_bank_apply(struct state_rig *rig, struct command *c)
 {

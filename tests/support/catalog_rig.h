@@ -2,7 +2,7 @@
 #ifndef TESTS_SUPPORT_CATALOG_RIG_H
 #define TESTS_SUPPORT_CATALOG_RIG_H
 
-#include "storage/mem_kv.h"
+#include "storage/memory/mem_kv.h"
 #include "supervisor/catalog/catalog.h"
 
 /* A catalog of one replica. */

@@ -3,7 +3,7 @@
 #ifndef TESTS_SUPPORT_CLI_RUN_H
 #define TESTS_SUPPORT_CLI_RUN_H
 
-#include "proto/settings.h"
+#include "proto/settings/settings.h"
 #include "supervisor/cli/cli.h"
 #include "tests/support/fake_node.h"
 #include "tests/support/test_dir.h"

@@ -9,7 +9,7 @@
 #define TESTS_SUPPORT_DUTY_WORLD_H
 
 #include "shard/duties.h"
-#include "storage/mem_kv.h"
+#include "storage/memory/mem_kv.h"
 #include "tests/support/test_loop.h"
 
 #define WORLD_LEADERS_MAX 8

@@ -15,8 +15,8 @@
 
 #include "shard/engine/group.h"
 #include "shard/engine/sleep.h"
-#include "storage/mem_disk.h"
-#include "storage/mem_kv.h"
+#include "storage/memory/mem_disk.h"
+#include "storage/memory/mem_kv.h"
 #include "tests/support/test_loop.h"
 
 #define CLUSTER_GROUP 231380104u

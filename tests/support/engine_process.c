@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "storage/replay.h"
+#include "storage/journal/replay.h"
 #include "tests/support/engine_cluster_impl.h"
 
 void cluster_violate(struct cluster *c, const char *fmt, ...)

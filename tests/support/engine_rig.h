@@ -13,8 +13,8 @@
 
 #include "shard/engine/group.h"
 #include "storage/log.h"
-#include "storage/mem_disk.h"
-#include "storage/mem_kv.h"
+#include "storage/memory/mem_disk.h"
+#include "storage/memory/mem_kv.h"
 #include "tests/support/test_loop.h"
 
 #define RIG_GROUP 231380104u

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
-#include "proto/token.h"
+#include "proto/settings/token.h"
 #include "supervisor/daemon/server.h"
 #include "supervisor/net/uv_loop.h"
 

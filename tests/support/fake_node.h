@@ -33,7 +33,7 @@ struct fake_node {
     size_t connections_max;   /* 0: the server's own limit. */
     uint32_t per_second;      /* Requests of one caller; 0: any number. */
     struct tls_identity *tls; /* NULL: in clear. */
-    const char *token;        /* Whose id (as in proto/token.h) may log in; NULL: nobody. */
+    const char *token;        /* Whose id (as in proto/settings/token.h) may log in; NULL: nobody. */
     struct task release;
     _Atomic unsigned requests;
     struct server_call *kept[FAKE_KEPT_MAX];

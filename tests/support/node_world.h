@@ -12,7 +12,7 @@
 #ifndef TESTS_SUPPORT_NODE_WORLD_H
 #define TESTS_SUPPORT_NODE_WORLD_H
 
-#include "storage/mem_kv.h"
+#include "storage/memory/mem_kv.h"
 #include "supervisor/node/node_impl.h"
 #include "tests/support/test_loop.h"
 

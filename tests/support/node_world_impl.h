@@ -2,7 +2,7 @@
 #ifndef TESTS_SUPPORT_NODE_WORLD_IMPL_H
 #define TESTS_SUPPORT_NODE_WORLD_IMPL_H
 
-#include "storage/mem_disk.h"
+#include "storage/memory/mem_disk.h"
 #include "tests/support/node_world.h"
 
 #define STORED_MAX 256

@@ -10,10 +10,10 @@
 #include <stdio.h>
 
 #include "proto/base/mem.h"
-#include "storage/lmdb_kv.h"
-#include "storage/mem_disk.h"
+#include "storage/lmdb/lmdb_kv.h"
+#include "storage/memory/mem_disk.h"
 #include "storage/over_kv.h"
-#include "storage/replay.h"
+#include "storage/journal/replay.h"
 
 /* --- From the disks of a world ----------------------------------------------------------------- */
 

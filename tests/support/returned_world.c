@@ -10,8 +10,8 @@
 #include <stdio.h>
 
 #include "proto/level.h"
-#include "shard/state/inbound.h"
-#include "shard/state/returns.h"
+#include "shard/state/inbound/inbound.h"
+#include "shard/state/inbound/returns.h"
 #include "tests/support/ach_sample.h"
 
 struct command_result returned_apply(struct returned_world *w, struct command *c)

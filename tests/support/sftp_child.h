@@ -5,7 +5,7 @@
 
 #include <sys/types.h>
 
-#include "supervisor/daemon/banks/sftp_codec.h"
+#include "supervisor/banks/sftp/sftp_codec.h"
 
 struct sftp_child {
     pid_t pid;

@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "shard/state/inbound.h"
-#include "shard/state/returns.h"
+#include "shard/state/inbound/inbound.h"
+#include "shard/state/inbound/returns.h"
 
 #define FILE_SIZE 1000 /* Nobody reads these bytes: the items are made up. */
 #define ODFI 12210527ull

@@ -11,13 +11,13 @@
 #include <string.h>
 
 #include "proto/receiver.h"
-#include "shard/ach/build.h"
-#include "shard/ach/order.h"
-#include "shard/ach/stream.h"
-#include "shard/ach/totals.h"
-#include "shard/state/counters.h"
-#include "shard/state/inbound.h"
-#include "shard/state/store.h"
+#include "shard/ach/build/build.h"
+#include "shard/ach/build/order.h"
+#include "shard/ach/rules/stream.h"
+#include "shard/ach/build/totals.h"
+#include "shard/state/rows/counters.h"
+#include "shard/state/inbound/inbound.h"
+#include "shard/state/rows/store.h"
 #include "tests/support/ach_sample.h"
 
 void state_rig_init(struct state_rig *rig)

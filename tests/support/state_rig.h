@@ -8,7 +8,7 @@
 
 #include "proto/base/hash.h"
 #include "shard/state/state.h"
-#include "storage/mem_kv.h"
+#include "storage/memory/mem_kv.h"
 
 #define STATE_RIG_GROUP 91000019u
 /* When the command of this index is made. */

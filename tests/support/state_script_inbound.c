@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "shard/state/inbound.h"
+#include "shard/state/inbound/inbound.h"
 #include "tests/support/state_script.h"
 
 void script_inbound_dir(struct script *s, struct shard_settings *out)

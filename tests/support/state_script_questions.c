@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "shard/state/event.h"
-#include "shard/state/exposure.h"
-#include "shard/state/keys.h"
+#include "shard/state/rows/event.h"
+#include "shard/state/transfers/exposure.h"
+#include "shard/state/rows/keys.h"
 #include "tests/support/state_script.h"
 
 /* --- Questions -------------------------------------------------------------------------- */

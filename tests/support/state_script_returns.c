@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "shard/state/inbound.h"
-#include "shard/state/returns.h"
+#include "shard/state/inbound/inbound.h"
+#include "shard/state/inbound/returns.h"
 
 #define FILE_SIZE 100 /* Each item of a script takes one byte of its file. */
 #define ODFI 12210527ull

@@ -1,5 +1,5 @@
 /* Two stores under the same random commands, what was answered so far, and the invariants
- * counted anew from the rows (tests/unit/test_state_random.c). */
+ * counted anew from the rows (tests/unit/shard/state/test_state_random.c). */
 #ifndef TESTS_SUPPORT_STATE_WORLD_H
 #define TESTS_SUPPORT_STATE_WORLD_H
 

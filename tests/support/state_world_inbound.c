@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "shard/state/inbound.h"
+#include "shard/state/inbound/inbound.h"
 #include "tests/support/state_world.h"
 
 #define CONTENTS 6 /* Told apart by their sizes; half of them have two pieces. */

@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "proto/base/mem.h"
-#include "storage/lmdb_kv.h"
+#include "storage/lmdb/lmdb_kv.h"
 
 int test_lmdb_make(void **state)
 {

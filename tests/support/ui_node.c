@@ -5,7 +5,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "supervisor/verbs/view.h"
+#include "supervisor/verbs/views/view.h"
 
 #define FILE_ON_HOLD 17
 

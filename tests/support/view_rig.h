@@ -3,7 +3,7 @@
 #ifndef TESTS_SUPPORT_VIEW_RIG_H
 #define TESTS_SUPPORT_VIEW_RIG_H
 
-#include "supervisor/verbs/view.h"
+#include "supervisor/verbs/views/view.h"
 #include "tests/support/state_rig.h"
 
 #define NOT_TEXT "\xff\xfe\x01 bytes" /* What people gave as reasons. */

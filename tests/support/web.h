@@ -5,7 +5,7 @@
 #include <pthread.h>
 
 #include "proto/client.h"
-#include "supervisor/daemon/http/http.h"
+#include "supervisor/http/http.h"
 #include "tests/support/ports.h"
 
 struct web {

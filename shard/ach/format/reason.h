@@ -1,0 +1,25 @@
+/* Why a receiving bank sends an entry back, or wants it changed, by its code (Nacha Operating Rules, appendices 4
+ * and 5). */
+#ifndef SHARD_ACH_FORMAT_REASON_H
+#define SHARD_ACH_FORMAT_REASON_H
+
+#include <stdbool.h>
+
+#include "proto/base/bytes.h"
+
+struct ach_reason {
+    const char *code; /* "R03" */
+    const char *text; /* "no account, or not this receiver's" */
+    /* The receiving bank has two banking days, or, where the receiver must object first, 60 days. */
+    bool is_long;
+    bool is_untimed; /* It may come at any time: somebody has asked for it, or the receiver refuses. */
+    bool may_retry;  /* The same debit may be tried again. */
+    bool is_unauthorized, is_administrative; /* Counted apart in return rates. */
+};
+
+/* NULL: no such code is known here. Case counts. */
+const struct ach_reason *ach_reason_of(struct span code);
+/* Its text; "" for a code that is not known. */
+const char *ach_reason_text(struct span code);
+
+#endif

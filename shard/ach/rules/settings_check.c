@@ -1,0 +1,475 @@
+#include "shard/ach/rules/validate.h"
+
+#include <stdio.h>
+
+#include "proto/level.h"
+#include "shard/ach/inbound/ack.h"
+#include "shard/ach/build/name.h"
+#include "shard/ach/format/reason.h"
+#include "shard/ach/format/records.h"
+#include "shard/ach/rules/stream.h"
+#include "shard/ach/format/text.h"
+#include "shard/ach/build/totals.h"
+
+static bool is_plain_name(struct span name, size_t size_max)
+{
+    for (size_t i = 0; i < name.n; i++) {
+        uint8_t c = name.p[i];
+        bool alnum = (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
+        if (!alnum && c != '-' && c != '_') {
+            return false;
+        }
+    }
+    return name.n >= 1 && name.n <= size_max;
+}
+
+static enum sg_err windows_check(const struct shard_settings *s, char *why, size_t why_size)
+{
+    for (size_t i = 0; i < s->windows_count; i++) {
+        const struct window_settings *w = &s->windows[i];
+        if (!is_plain_name(w->name, WINDOW_NAME_SIZE_MAX)) {
+            return text_fail(why, why_size, "windows: a name has 1 to 16 letters, digits, '-' or '_'");
+        }
+        if (w->close_minute < 0 || w->close_minute >= 1440 || w->upload_by_minute >= 1440) {
+            return text_fail(why, why_size, "windows: close_at and upload_by are times from 00:00 to 23:59");
+        }
+        for (size_t j = 0; j < i; j++) {
+            if (span_eq(w->name, s->windows[j].name)) {
+                return text_fail(why, why_size, "windows: two have the same name");
+            }
+            if (w->close_minute == s->windows[j].close_minute) {
+                return text_fail(why, why_size, "windows: two have the same close_at");
+            }
+        }
+    }
+    if (s->missed == MISSED_UPLOAD_LATE_UNTIL && (s->late_until_minute < 0 || s->late_until_minute >= 1440)) {
+        return text_fail(why, why_size, "missed_window: upload_late_until needs a time from 00:00 to 23:59");
+    }
+    return SG_OK;
+}
+
+static enum sg_err limits_check(const struct shard_settings *s, char *why, size_t why_size)
+{
+    if (s->max_lines < ACH_BLOCKING_FACTOR || s->max_lines > FILE_LINES_MAX) {
+        (void)snprintf(why, why_size, "limits.max_lines: from %d to %d", ACH_BLOCKING_FACTOR, FILE_LINES_MAX);
+        return SG_INVALID;
+    }
+    if (s->max_file_cents.n < 1 || s->max_file_cents.n > FILE_CENTS_MAX) {
+        (void)snprintf(why, why_size, "limits.max_file_cents: from 1 to %lld", FILE_CENTS_MAX);
+        return SG_INVALID;
+    }
+    if (s->same_day_max.n < 0 || s->same_day_max.n > AMOUNT_MAX_CENTS) {
+        (void)snprintf(why, why_size, "limits.same_day_max_cents: from 0 to %lld", AMOUNT_MAX_CENTS);
+        return SG_INVALID;
+    }
+    return SG_OK;
+}
+
+static enum sg_err offset_check(const struct originator_settings *o, char *why, size_t why_size)
+{
+    const struct offset_settings *f = &o->offset;
+    const struct text_rule rules[] = {{"offset.account", f->account, ED_ACCOUNT_SIZE, true}};
+    char name[NAME_SIZE_MAX + 1];
+    if (f->rdfi.n == 0) {
+        (void)snprintf(
+            why, why_size,
+            "balanced: originator %s has no offset: {rdfi, account, account_type} of its own account",
+            span_cstr(o->name, name, sizeof name));
+        return SG_INVALID;
+    }
+    if (f->rdfi.n > ABA_MAX || aba_check_digit(f->rdfi.n / 10) != f->rdfi.n % 10) {
+        return text_fail(why, why_size, "offset.rdfi: the check digit is wrong");
+    }
+    if (f->account_type == ACCOUNT_NONE || f->account_type >= ACCOUNT_LOAN) {
+        return text_fail(why, why_size, "offset.account_type: checking, savings or ledger");
+    }
+    return text_check_all(rules, 1, why, why_size);
+}
+
+static enum sg_err originators_check(const struct settings *s, char *why, size_t why_size)
+{
+    for (size_t i = 0; i < s->shard.originators_count; i++) {
+        const struct originator_settings *o = settings_originator(s, s->shard.originators[i]);
+        if (o == NULL) {
+            char name[NAME_SIZE_MAX + 1];
+            (void)snprintf(why, why_size, "originators: there is no originator %s",
+                           span_cstr(s->shard.originators[i], name, sizeof name));
+            return SG_INVALID;
+        }
+        const struct text_rule rules[] = {
+            {"company_name", o->company_name, BH_COMPANY_NAME_SIZE, true},
+            {"company_id", o->company_id, BH_COMPANY_ID_SIZE, true},
+            {"discretionary", o->discretionary, BH_DISCRETIONARY_SIZE, false},
+        };
+        enum sg_err err = text_check_all(rules, sizeof rules / sizeof *rules, why, why_size);
+        if (err == SG_OK && s->shard.balanced) {
+            err = offset_check(o, why, why_size);
+        }
+        if (err != SG_OK) {
+            return err;
+        }
+    }
+    return SG_OK;
+}
+
+/* Key names some of the shard's originators. */
+static enum sg_err named_check(const struct shard_settings *s, const char *key, const struct span *named,
+                               size_t count, char *why, size_t why_size)
+{
+    for (size_t i = 0; i < count; i++) {
+        size_t k = 0;
+        while (k < s->originators_count && !span_eq(s->originators[k], named[i])) {
+            k++;
+        }
+        if (k == s->originators_count) {
+            char name[NAME_SIZE_MAX + 1];
+            (void)snprintf(why, why_size, "%s: %s is none of the shard's originators", key,
+                           span_cstr(named[i], name, sizeof name));
+            return SG_INVALID;
+        }
+    }
+    return SG_OK;
+}
+
+static enum sg_err exposure_check(const struct shard_settings *s, char *why, size_t why_size)
+{
+    enum sg_err err = SG_OK;
+    for (size_t i = 0; err == SG_OK && i < s->exposure_count; i++) {
+        const struct exposure_settings *e = &s->exposure[i];
+        for (size_t k = 0; k < i; k++) {
+            if (span_eq(e->name, s->exposure[k].name)) {
+                return text_fail(why, why_size, "exposure: two limits have the same name");
+            }
+        }
+        if (e->soft.n == 0 && e->hard.n == 0) {
+            return text_fail(why, why_size, "exposure: a limit needs soft_cents, hard_cents or both");
+        }
+        if (e->soft.n != 0 && e->hard.n != 0 && e->soft.n >= e->hard.n) {
+            return text_fail(why, why_size,
+                             "exposure: soft_cents must be less than hard_cents, or nothing would be held");
+        }
+        if (e->stream.n > 0 && stream_find(s, e->stream) == NULL) {
+            return text_fail(why, why_size, "exposure: stream: the shard has no stream of this name");
+        }
+        err = named_check(s, "exposure", e->originators, e->originators_count, why, why_size);
+    }
+    return err;
+}
+
+static enum sg_err rules_check(const struct shard_settings *s, char *why, size_t why_size)
+{
+    for (size_t i = 0; i < s->hold_when_count; i++) {
+        const struct hold_rule *rule = &s->hold_when[i];
+        for (size_t k = 0; k < i; k++) {
+            if (span_eq(rule->name, s->hold_when[k].name)) {
+                return text_fail(why, why_size, "hold_when: two rules have the same name");
+            }
+        }
+        if (rule->over.n == 0 && rule->a_day == 0 && !rule->first_payment && !rule->changed_account) {
+            return text_fail(why, why_size,
+                             "hold_when: a rule needs amount_over, first_payment, changed_account or "
+                             "per_receiver_per_day; key hold is for all of an originator");
+        }
+    }
+    return SG_OK;
+}
+
+static enum sg_err refuse_after_check(const struct shard_settings *s, char *why, size_t why_size)
+{
+    for (size_t i = 0; i < s->refuse_after_count; i++) {
+        if (ach_reason_of(s->refuse_after[i]) == NULL || s->refuse_after[i].p[0] != 'R') {
+            return text_fail(why, why_size, "refuse_after: codes of returns are expected, like R02");
+        }
+    }
+    return SG_OK;
+}
+
+static bool has_headers(const struct settings *s)
+{
+    bool has = s->shard.reference.n > 0;
+    for (size_t i = 0; i < s->shard.windows_count; i++) {
+        has = has || s->shard.windows[i].settles_minute != 0;
+    }
+    for (size_t i = 0; i < s->originators_count; i++) {
+        has = has || s->originators[i].federal_agency || s->originators[i].offset.rdfi.n != 0;
+    }
+    return has;
+}
+
+static enum sg_err header_check(const struct settings *settings, char *why, size_t why_size)
+{
+    const struct shard_settings *s = &settings->shard;
+    bool is_zeros_origin = settings->level >= LEVEL_ORIGIN_ZEROS && text_is_digits(s->origin);
+    const struct text_rule rules[] = {
+        {"destination_name", s->destination_name, FH_DESTINATION_NAME_SIZE, false},
+        {"origin_name", s->origin_name, FH_ORIGIN_NAME_SIZE, false},
+        {"origin", s->origin, FH_ORIGIN_SIZE, !is_zeros_origin},
+        {"reference", s->reference, FH_REFERENCE_SIZE, false},
+    };
+    if (s->routing_number.n == 0 || s->routing_number.n > ABA_MAX ||
+        aba_check_digit(s->routing_number.n / 10) != s->routing_number.n % 10) {
+        return text_fail(why, why_size, "routing_number: the check digit is wrong");
+    }
+    if (s->odfi.n != 0 &&
+        (s->odfi.n != BH_ODFI_SIZE || !text_is_digits(s->odfi) || text_is_blank_or_zero(s->odfi))) {
+        return text_fail(why, why_size, "odfi: eight digits, not all zeros, or left out");
+    }
+    if (s->origin.n != FH_ORIGIN_SIZE && (s->origin.n != FH_ORIGIN_SIZE - 1 || !text_is_digits(s->origin))) {
+        return text_fail(why, why_size, "origin: nine digits, or ten characters as the bank assigned them");
+    }
+    if (s->line_ends < LINE_ENDS_LF || s->line_ends > LINE_ENDS_NONE) {
+        return text_fail(why, why_size, "output.line_ends: lf, crlf or none");
+    }
+    if (s->balanced && settings->level < LEVEL_BALANCED) {
+        return text_fail(why, why_size,
+                         "balanced: true is not supported; the bank must accept unbalanced files (it books "
+                         "the offset itself)");
+    }
+    if (s->balanced && s->keep_traces) {
+        return text_fail(why, why_size,
+                         "trace_numbers: keep leaves no numbers for the offsets of balanced: true");
+    }
+    if (s->balanced && s->pass_foreign) {
+        return text_fail(
+            why, why_size,
+            "foreign_batches: pass: a batch that is passed on can't be balanced, as balanced: true wants");
+    }
+    return text_check_all(rules, sizeof rules / sizeof *rules, why, why_size);
+}
+
+static bool has_limited_originator(const struct settings *s)
+{
+    for (size_t i = 0; i < s->originators_count; i++) {
+        if (s->originators[i].secs != 0 || s->originators[i].sides != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_return_rates(const struct shard_settings *s)
+{
+    return s->return_rates[RATE_UNAUTHORIZED] + s->return_rates[RATE_ADMINISTRATIVE] +
+               s->return_rates[RATE_OVERALL] >
+           0;
+}
+
+/* What nodes of an earlier level would not understand. */
+static enum sg_err level_check(const struct settings *s, char *why, size_t why_size)
+{
+    const struct endpoint_settings *e = &s->endpoint;
+    const struct {
+        bool is_used;
+        uint32_t level;
+        const char *what;
+    } later[] = {
+        {has_headers(s), LEVEL_HEADERS, "reference, settles_at, federal_agency and offset are"},
+        {s->shard.line_ends == LINE_ENDS_NONE || s->shard.without_filler || s->shard.base64, LEVEL_OUTPUT,
+         "output: line_ends: none, filler: false and encoding: base64 are"},
+        {s->shard.prenote_wait_days > 0, LEVEL_REVERSAL, "prenote_wait is"},
+        {s->calendar.exceptions_count > 0, LEVEL_TIMES, "exceptions of windows in a calendar are"},
+        {s->shard.credit_later_days + s->shard.debit_later_days + s->shard.max_ahead_days > 0, LEVEL_TIMES,
+         "lead_days and max_ahead are"},
+        {s->rdfi.unknown != RDFI_UNSET, LEVEL_TIMES, "rdfi_directory is"},
+        {has_limited_originator(s), LEVEL_TIMES, "sec and sides of an originator are"},
+        {s->shard.hold_count > 0, LEVEL_HOLDS, "hold is"},
+        {s->shard.retired || s->shard.test, LEVEL_RETIRED, "retired and test are"},
+        {s->shard.pass_foreign, LEVEL_PASSED, "foreign_batches: pass is"},
+        {s->shard.keep_traces, LEVEL_KEPT_TRACES, "trace_numbers: keep is"},
+        {s->shard.exposure_count > 0, LEVEL_HOLDS, "exposure is"},
+        {s->shard.hold_when_count > 0, LEVEL_HOLDS, "hold_when is"},
+        {s->shard.refuse_after_count > 0, LEVEL_RETURNS, "refuse_after is"},
+        {has_return_rates(&s->shard), LEVEL_RATES, "return_rates is"},
+        {s->shard.streams_count > 0, LEVEL_STREAMS, "streams is"},
+        {s->hooks_count > 0, LEVEL_HOOKS, "hooks are"},
+        {s->shard.screening.way.url.n > 0, LEVEL_HOOKS, "screening is"},
+        {s->shard.inbound_count > 0, LEVEL_INBOUND, "inbound is"},
+        {s->shard.ack_forms_count > 0, LEVEL_ACKS, "ack_forms is"},
+        {s->shard.inbound_strict != 0, LEVEL_INBOUND, "inbound_lenient is"},
+        {s->shard.max_lines > FILE_LINES_DEFAULT, LEVEL_ADDENDA, "limits.max_lines over 10000 is"},
+        {e->kind == ENDPOINT_SFTP, LEVEL_SFTP, "endpoint: kind: sftp is"},
+        {e->mode != 0, LEVEL_FILE_MODE, "endpoint: mode is"},
+        {e->confirm_with != CONFIRM_WITH_NONE, LEVEL_CONFIRM, "endpoint: confirm_with is"},
+        {e->ftp.host.n > 0, LEVEL_FTP, "endpoint: kinds ftp and ftps are"},
+        {e->kind == ENDPOINT_PROGRAM, LEVEL_PROGRAM, "endpoint: kind: program is"},
+        {endpoint_has_classes(e), LEVEL_CLASSES,
+         "endpoint: rename, on_doubt, final_exists, fsync, dir_fsync and temp_suffix are"},
+    };
+    for (size_t i = 0; i < sizeof later / sizeof *later; i++) {
+        if (later[i].is_used && s->level < later[i].level) {
+            (void)snprintf(why, why_size, "%s of level %u", later[i].what, (unsigned)later[i].level);
+            return SG_INVALID;
+        }
+    }
+    return SG_OK;
+}
+
+/* --- Streams ------------------------------------------------------------------------- */
+
+static bool has_match(const struct stream_settings *s)
+{
+    return s->originators_count > 0 || s->same_day != STREAM_ANY_DAY || s->side != SIDE_NONE || s->secs != 0;
+}
+
+/* Is every window of the settings one of some stream? */
+static enum sg_err stream_windows_check(const struct shard_settings *s, char *why, size_t why_size)
+{
+    char name[WINDOW_NAME_SIZE_MAX + 1];
+    for (size_t i = 0; i < s->windows_count; i++) {
+        size_t k = 0;
+        while (k < s->streams_count && !stream_has_window(s, &s->streams[k], s->windows[i].name)) {
+            k++;
+        }
+        if (k == s->streams_count) {
+            (void)snprintf(why, why_size, "streams: none has the window %s: give it to one, or take it out",
+                           span_cstr(s->windows[i].name, name, sizeof name));
+            return SG_INVALID;
+        }
+    }
+    return SG_OK;
+}
+
+/* What a stream names must be there, and every payment must find one that takes it. */
+static enum sg_err stream_check(const struct shard_settings *s, size_t i, char *why, size_t why_size)
+{
+    const struct stream_settings *stream = &s->streams[i];
+    bool is_last = i + 1 == s->streams_count;
+    char name[WINDOW_NAME_SIZE_MAX + 1];
+    if (!is_plain_name(stream->name, STREAM_NAME_SIZE_MAX)) {
+        return text_fail(why, why_size, "a name has 1 to 32 letters, digits, '-' or '_'");
+    }
+    if (stream_find(s, stream->name) != stream) {
+        return text_fail(why, why_size, "it is there twice");
+    }
+    if (has_match(stream) == is_last) {
+        return text_fail(why, why_size,
+                         is_last ? "it is the last one, and takes what no other takes: leave its match out"
+                                 : "without match it takes all, and nothing is left for those behind it: "
+                                   "only the last one has none");
+    }
+    if (stream->stays && stream->endpoint.n > 0) {
+        return text_fail(why, why_size, "upload: never: its files go nowhere: leave its endpoint out");
+    }
+    for (size_t w = 0; w < stream->windows_count; w++) {
+        size_t k = 0;
+        while (k < s->windows_count && !span_eq(s->windows[k].name, stream->windows[w])) {
+            k++;
+        }
+        if (k == s->windows_count) {
+            (void)snprintf(why, why_size, "windows: the shard has no window %s",
+                           span_cstr(stream->windows[w], name, sizeof name));
+            return SG_INVALID;
+        }
+    }
+    return named_check(s, "match", stream->originators, stream->originators_count, why, why_size);
+}
+
+/* What depends on how files are called and where they go. */
+static enum sg_err way_check(const struct settings *s, char *why, size_t why_size)
+{
+    enum sg_err err = name_check(s, why, why_size);
+    if (err == SG_OK && s->endpoint.confirm_with == CONFIRM_WITH_TOTALS_FILE) {
+        err = totals_check(s, why, why_size);
+    }
+    bool has_ack = s->endpoint.confirm_with == CONFIRM_WITH_ACK;
+    return err == SG_OK && has_ack ? ack_check(&s->endpoint, why, why_size) : err;
+}
+
+static enum sg_err streams_check(const struct settings *settings, char *why, size_t why_size)
+{
+    const struct shard_settings *s = &settings->shard;
+    struct settings ways[STREAMS_MAX];
+    char name[STREAM_NAME_SIZE_MAX + 1], text[224];
+    CHECK(s->streams_count <= STREAMS_MAX); /* Who reads them sees to it. */
+    for (size_t i = 0; i < s->streams_count; i++) {
+        (void)span_cstr(s->streams[i].name, name, sizeof name);
+        ways[i] = *settings;
+        enum sg_err err = stream_check(s, i, text, sizeof text);
+        if (err == SG_OK && !stream_take(&ways[i], s->streams[i].name)) {
+            err = text_fail(text, sizeof text, "it can't be found");
+        }
+        err = err == SG_OK ? header_check(&ways[i], text, sizeof text) : err;
+        err = err == SG_OK ? level_check(&ways[i], text, sizeof text) : err;
+        err = err == SG_OK ? way_check(&ways[i], text, sizeof text) : err;
+        for (size_t k = 0; err == SG_OK && k < i; k++) {
+            if (name_may_be_shared(&ways[k].shard, &ways[i].shard)) {
+                err = text_fail(text, sizeof text,
+                                "file_name: a file could have the name of one of another stream: begin each "
+                                "file_name with another word");
+            }
+        }
+        if (err != SG_OK) {
+            (void)snprintf(why, why_size, "streams: %s: %s", name, text);
+            return err;
+        }
+    }
+    return s->streams_count > 0 ? stream_windows_check(s, why, why_size) : SG_OK;
+}
+
+/* What we lay somewhere for the bank is not what it has for us, and no file is fetched twice. */
+static enum sg_err inbound_check(const struct settings *settings, char *why, size_t why_size)
+{
+    const struct shard_settings *s = &settings->shard;
+    const struct endpoint_settings *e = &settings->endpoint;
+    for (size_t i = 0; i < s->inbound_count; i++) {
+        const struct inbound_settings *d = &s->inbound[i];
+        if (span_eq(d->dir, e->drop_dir) || span_eq(d->dir, e->staging_dir)) {
+            return text_fail(
+                why, why_size,
+                "inbound: dir: our own files go there: name the directory in which the bank lays "
+                "files for us");
+        }
+        if (span_eq(d->dir, d->move_to)) {
+            return text_fail(why, why_size, "inbound: after: a file is moved to another directory than dir");
+        }
+        for (size_t k = 0; k < i; k++) {
+            if (span_eq(d->dir, s->inbound[k].dir) && span_eq(d->match, s->inbound[k].match)) {
+                return text_fail(why, why_size, "inbound: two entries have the same dir and match: keep one");
+            }
+        }
+    }
+    return SG_OK;
+}
+
+enum sg_err ach_settings_check(const struct settings *s, char *why, size_t why_size)
+{
+    CHECK(s->level >= LEVEL_MIN);
+    enum sg_err err = header_check(s, why, why_size);
+    if (err == SG_OK) {
+        err = level_check(s, why, why_size);
+    }
+    if (err == SG_OK) {
+        err = limits_check(&s->shard, why, why_size);
+    }
+    if (err == SG_OK) {
+        err = windows_check(&s->shard, why, why_size);
+    }
+    if (err == SG_OK) {
+        err = originators_check(s, why, why_size);
+    }
+    if (err == SG_OK) {
+        err = named_check(&s->shard, "hold", s->shard.hold, s->shard.hold_count, why, why_size);
+    }
+    if (err == SG_OK) {
+        err = exposure_check(&s->shard, why, why_size);
+    }
+    if (err == SG_OK) {
+        err = rules_check(&s->shard, why, why_size);
+    }
+    if (err == SG_OK) {
+        err = refuse_after_check(&s->shard, why, why_size);
+    }
+    if (err == SG_OK) {
+        err = way_check(s, why, why_size);
+    }
+    if (s->stream.n > 0) {
+        return err; /* A stream's endpoint and names stand in place of the shard's: the rest would be misjudged. */
+    }
+    if (err == SG_OK) {
+        err = inbound_check(s, why, why_size);
+    }
+    for (size_t i = 0; err == SG_OK && i < s->shard.ack_forms_count; i++) {
+        err = ack_form_check(&s->shard.ack_forms[i], why, why_size);
+    }
+    return err == SG_OK ? streams_check(s, why, why_size) : err;
+}

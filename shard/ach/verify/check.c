@@ -1,0 +1,387 @@
+/* Lines, their order, the file's header and control. */
+#include "shard/ach/verify/check.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "shard/ach/verify/check_part.h"
+
+const char *ach_rule_name(enum ach_rule rule)
+{
+#define NAME(id, name) name,
+    static const char *const names[] = {ACH_RULES(NAME)};
+#undef NAME
+    CHECK((unsigned)rule < ACH_RULES_COUNT);
+    return names[rule];
+}
+
+void check_tell_at(struct ach_check *c, uint64_t line, enum ach_rule rule, unsigned column, const char *text)
+{
+    struct ach_finding finding = {.line = line, .column = column, .rule = rule, .text = text};
+    c->findings_count++;
+    c->found(c->impl, &finding);
+}
+
+void check_tell(struct ach_check *c, enum ach_rule rule, unsigned column, const char *fmt, ...)
+{
+    char text[240];
+    va_list args;
+    if (c->is_cut) {
+        return;
+    }
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    check_tell_at(c, c->line, rule, column, text);
+}
+
+void check_tell_harmless(struct ach_check *c, enum ach_rule rule, unsigned column, const char *text)
+{
+    struct ach_finding finding = {
+        .line = c->line, .column = column, .rule = rule, .text = text, .is_harmless = true};
+    if (!c->is_cut) {
+        c->findings_count++;
+        c->found(c->impl, &finding);
+    }
+}
+
+bool check_digits(const uint8_t *p, size_t size, uint64_t *out)
+{
+    *out = 0;
+    for (size_t i = 0; i < size; i++) {
+        if (p[i] < '0' || p[i] > '9') {
+            return false;
+        }
+        *out = *out * 10 + (uint64_t)(p[i] - '0');
+    }
+    return true;
+}
+
+static bool fits(const struct ach_field *f, uint8_t character)
+{
+    switch (f->kind) {
+    case ACH_NUMERIC:
+        return character >= '0' && character <= '9';
+    case ACH_BLANK:
+        return character == ' ';
+    case ACH_ALPHA:
+    default:
+        return character >= ' ' && character <= '~';
+    }
+}
+
+void check_characters(struct ach_check *c, enum ach_record_kind kind, const uint8_t *record)
+{
+    if (kind == ACH_RECORD_KINDS || verify_is_in_bounds(&c->bounds[kind], record)) {
+        return;
+    }
+    for (size_t i = 0; i < ACH_FIELDS_COUNT; i++) {
+        const struct ach_field *f = &ach_fields[i];
+        /* The settlement date is the operator's: it stands in what a bank sends back. The creation time is optional. */
+        bool is_skipped = i == ACH_BH_SETTLEMENT || (i == ACH_FH_TIME && IS(record, FH_TIME, "    "));
+        for (unsigned k = 0; f->record == kind && !is_skipped && k < f->size; k++) {
+            if (!fits(f, record[f->start - 1 + k])) {
+                check_tell(c, ACH_RULE_CHARACTERS, f->start + k, "%s",
+                           f->kind == ACH_NUMERIC ? "a field of digits holds something else"
+                           : f->kind == ACH_BLANK ? "a reserved field is not blank"
+                                                  : "a character that is not printable ASCII");
+                break;
+            }
+        }
+    }
+}
+
+/* --- File header and control ------------------------------------------------------------- */
+
+static void file_header(struct ach_check *c, const uint8_t *r)
+{
+    uint64_t time = 0;
+    uint8_t modifier = r[FH_MODIFIER_AT];
+    check_characters(c, ACH_FILE_HEADER, r);
+    if (!IS(r, FH_PRIORITY, "01")) {
+        check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_PRIORITY), "the priority code is not 01");
+    }
+    if (r[FH_DESTINATION_AT] == ' ' && !verify_routing_number(r + FH_DESTINATION_AT + 1)) {
+        check_tell(c, ACH_RULE_CHECK_DIGIT, COLUMN(FH_DESTINATION) + 1,
+                   "the immediate destination is no routing number: its check digit is wrong");
+    }
+    if (IS_NOTHING(r, FH_DESTINATION)) {
+        check_tell(c, ACH_RULE_MANDATORY, COLUMN(FH_DESTINATION), "the immediate destination is missing");
+    }
+    if (IS(r, FH_ORIGIN, "          ")) { /* Some banks want zeros. */
+        check_tell(c, ACH_RULE_MANDATORY, COLUMN(FH_ORIGIN), "the immediate origin is missing");
+    }
+    if (!verify_date(r + FH_DATE_AT, &c->creation)) {
+        c->creation = DAY_NONE;
+        check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_DATE), "the creation date is not a day (YYMMDD)");
+    }
+    if (DIGITS(r, FH_TIME, &time) && (time / 100 > 23 || time % 100 > 59)) {
+        check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_TIME), "the creation time is not a time (HHMM)");
+    }
+    if (!((modifier >= 'A' && modifier <= 'Z') || (modifier >= '0' && modifier <= '9'))) {
+        check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_MODIFIER),
+                   "the file ID modifier is not A to Z or 0 to 9");
+    }
+    if (!IS(r, FH_RECORD_SIZE, "094") || !IS(r, FH_BLOCKING, "10") || !IS(r, FH_FORMAT, "1")) {
+        check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_RECORD_SIZE),
+                   "record size, blocking factor and format code are not 094, 10 and 1");
+    }
+}
+
+/* wrong: what the control says; right: what was counted. */
+static void differs(struct ach_check *c, enum ach_rule rule, unsigned column, const char *what,
+                    uint64_t wrong, uint64_t right)
+{
+    if (wrong != right) {
+        check_tell(c, rule, column, "%s is %" PRIu64 ", counted were %" PRIu64, what, wrong, right);
+    }
+}
+
+static void file_control(struct ach_check *c, const uint8_t *r)
+{
+    uint64_t n = 0;
+    check_characters(c, ACH_FILE_CONTROL, r);
+    if (DIGITS(r, FC_BATCHES, &n)) {
+        differs(c, ACH_RULE_COUNT, COLUMN(FC_BATCHES), "the batch count", n, c->batches_count);
+    }
+    if (DIGITS(r, FC_BLOCKS, &n)) {
+        differs(c, ACH_RULE_COUNT, COLUMN(FC_BLOCKS), "the block count", n,
+                (c->records_count + ACH_BLOCKING_FACTOR - 1) / ACH_BLOCKING_FACTOR);
+    }
+    if (DIGITS(r, FC_COUNT, &n)) {
+        differs(c, ACH_RULE_COUNT, COLUMN(FC_COUNT), "the count of entries and addenda", n, c->total.records);
+    }
+    if (DIGITS(r, FC_HASH, &n)) {
+        differs(c, ACH_RULE_HASH, COLUMN(FC_HASH), "the entry hash", n, c->hash_sum % TEN_DIGITS);
+    }
+    if (DIGITS(r, FC_DEBIT, &n)) {
+        differs(c, ACH_RULE_TOTAL, COLUMN(FC_DEBIT), "the total of debits in cents", n, c->total.debit);
+    }
+    if (DIGITS(r, FC_CREDIT, &n)) {
+        differs(c, ACH_RULE_TOTAL, COLUMN(FC_CREDIT), "the total of credits in cents", n, c->total.credit);
+    }
+}
+
+/* --- Lines ------------------------------------------------------------------------------------ */
+
+/* What follows the file control: nines to the end of the block. */
+static void filler(struct ach_check *c, const uint8_t *record)
+{
+    for (unsigned i = 0; i < ACH_RECORD_SIZE; i++) {
+        if (record[i] != '9') {
+            check_tell(c, ACH_RULE_ORDER, i + 1, "something else than nines follows the file control");
+            return;
+        }
+    }
+}
+
+/* Says what is missing where a record comes too early, and goes on as if it had been there. */
+static void expect(struct ach_check *c, int place, const char *text)
+{
+    if ((int)c->place != place) {
+        check_tell(c, ACH_RULE_ORDER, 1, "%s", text);
+    }
+}
+
+static void record_look(struct ach_check *c, const uint8_t *r)
+{
+    if (r[0] != '7') {
+        check_entry_end(c, r[0]);
+    }
+    switch (r[0]) {
+    case '1':
+        expect(c, ACH_BEFORE, "a second file header: a file has one");
+        file_header(c, r);
+        c->place = ACH_IN_FILE;
+        return;
+    case '5':
+        expect(c, ACH_IN_FILE,
+               c->place == ACH_BEFORE ? "no file header before it"
+                                      : "the batch before it has no control record");
+        check_batch_header(c, r);
+        c->place = ACH_IN_BATCH;
+        return;
+    case '6':
+        expect(c, ACH_IN_BATCH, "an entry outside of a batch");
+        check_entry(c, r);
+        return;
+    case '7':
+        check_addenda(c, r);
+        return;
+    case '8':
+        expect(c, ACH_IN_BATCH, "a batch control without a batch");
+        if (c->place == ACH_IN_BATCH) {
+            check_batch_control(c, r);
+            c->place = ACH_IN_FILE;
+        }
+        return;
+    case '9':
+        expect(c, ACH_IN_FILE,
+               c->place == ACH_BEFORE ? "no file header before it" : "the last batch has no control record");
+        file_control(c, r);
+        c->place = ACH_BEHIND;
+        return;
+    default:
+        check_tell(c, ACH_RULE_ORDER, 1, "a record is of type 1, 5, 6, 7, 8 or 9");
+        return;
+    }
+}
+
+void ach_check_begin(struct ach_check *c, struct day as_of, ach_found found, void *impl)
+{
+    *c = (struct ach_check){.found = found, .impl = impl, .as_of = as_of, .creation = DAY_NONE};
+    verify_bounds_init(c->bounds);
+}
+
+/* Judge the first record. A file of another kind altogether gets one finding, not one for each line. */
+static void first_record(struct ach_check *c, struct span record)
+{
+    bool is_plain = true;
+    for (size_t i = 0; i < record.n; i++) {
+        is_plain = is_plain && record.p[i] >= ' ' && record.p[i] <= '~';
+    }
+    struct span start = span_of(record.p, record.n < 3 ? record.n : 3);
+    bool is_base64 = record.n >= 4 && memcmp(record.p, "MTAx", 4) == 0; /* "101" */
+    c->is_other = is_base64 || (!span_is(start, "101") && (record.n != ACH_RECORD_SIZE || !is_plain));
+    if (c->is_other) {
+        check_tell(
+            c, ACH_RULE_ORDER, 1,
+            "this is no NACHA file: one begins with a file header, 94 characters of ASCII of which the "
+            "first are 101%s",
+            is_base64                        ? " (this is base64: 'base64 -d' decodes it)"
+            : span_is(start, "\xf1\xf0\xf1") ? " (this is EBCDIC: 'iconv -f IBM037 -t ASCII' converts it)"
+            : is_plain                       ? ""
+                                             : " (it may be encrypted, compressed or saved as UTF-16)");
+    }
+}
+
+static void tell_deviations(struct ach_check *c, const struct ach_line *line)
+{
+    static const struct {
+        enum ach_deviation deviation;
+        enum ach_rule rule;
+        unsigned column;
+        const char *text;
+    } findings[] = {
+        {ACH_FORM_MARK, ACH_RULE_CHARACTERS, 1,
+         "a byte order mark (BOM) stands before the first record, where banks want a 1: save the file "
+         "without it, as plain ASCII"},
+        {ACH_FORM_TRANSMISSION, ACH_RULE_ORDER, 1,
+         "a transmission header precedes the file header: only some banks take one"},
+        {ACH_FORM_CR, ACH_RULE_LINE_END, ACH_RECORD_SIZE + 1,
+         "it ends with a carriage return alone: banks want LF or CRLF"},
+        {ACH_FORM_MIXED, ACH_RULE_LINE_END, ACH_RECORD_SIZE + 1,
+         "its line end is not that of the first line"},
+        {ACH_FORM_CTRL_Z, ACH_RULE_LENGTH, 0, "it ends with Ctrl-Z, the end-of-file character of DOS"},
+    };
+    for (size_t i = 0; i < sizeof findings / sizeof findings[0]; i++) {
+        if ((line->deviations & findings[i].deviation) != 0) {
+            check_tell_harmless(c, findings[i].rule, findings[i].column, findings[i].text);
+        }
+    }
+}
+
+static void tell_length(struct ach_check *c, const struct ach_line *line)
+{
+    char text[80];
+    (void)snprintf(text, sizeof text, "it has %" PRIu64 " characters, a record has %d", line->size,
+                   ACH_RECORD_SIZE);
+    if (line->record.n == 0 || line->record.n == ACH_RECORD_SIZE) {
+        check_tell_harmless(c, ACH_RULE_LENGTH, 0, text);
+        return;
+    }
+    size_t odd = 0;
+    while (odd < line->record.n && line->record.p[odd] >= ' ' && line->record.p[odd] <= '~') {
+        odd++;
+    }
+    if (odd < line->record.n) {
+        check_tell(c, ACH_RULE_LENGTH, 0,
+                   "%s; column %zu is not printable ASCII, and an accented letter counts twice", text,
+                   odd + 1);
+    } else {
+        check_tell(c, ACH_RULE_LENGTH, 0, "%s%s", text,
+                   c->place == ACH_BEHIND ? "; only lines of nines may follow the file control" : "");
+    }
+    c->is_cut = true;
+}
+
+static void line_look(struct ach_check *c, const struct ach_line *line)
+{
+    uint8_t record[ACH_RECORD_SIZE];
+    c->line = line->number;
+    c->is_cut = false;
+    if (c->is_other) {
+        return;
+    }
+    if (line->deviations != 0) {
+        tell_deviations(c, line);
+    }
+    bool is_trailer = c->place == ACH_BEHIND && line->record.n > 0 && line->record.n != ACH_RECORD_SIZE &&
+                      line->record.p[0] != '9'; /* Part of no block. */
+    if (line->record.n > 0 && !is_trailer && c->records_count++ == 0) {
+        first_record(c, line->record);
+    }
+    if (c->is_other) {
+        return;
+    }
+    if ((line->deviations & ACH_FORM_EMPTY) != 0 || (line->record.n > 0 && line->size != ACH_RECORD_SIZE)) {
+        tell_length(c, line);
+    }
+    if (line->record.n == 0) {
+        return;
+    }
+    memset(record, ' ', sizeof record);
+    memcpy(record, line->record.p, line->record.n < sizeof record ? line->record.n : sizeof record);
+    if (c->place == ACH_BEHIND) {
+        filler(c, record);
+    } else {
+        record_look(c, record);
+    }
+}
+
+bool ach_check_next(struct ach_check *c, struct span *data, bool is_last, struct ach_line *out)
+{
+    if (!ach_form_next(&c->form, data, is_last, out)) {
+        return false;
+    }
+    line_look(c, out);
+    return true;
+}
+
+static void look_at_all(struct ach_check *c, struct span data, bool is_last)
+{
+    struct ach_line line;
+    while (ach_form_next(&c->form, &data, is_last, &line)) {
+        line_look(c, &line);
+    }
+}
+
+void ach_check_feed(struct ach_check *c, struct span data)
+{
+    look_at_all(c, data, false);
+}
+
+void ach_check_line(struct ach_check *c, struct span line)
+{
+    look_at_all(c, line, false);
+    look_at_all(c, span_str("\n"), false);
+}
+
+void ach_check_end(struct ach_check *c)
+{
+    look_at_all(c, SPAN_NONE, true);
+    c->is_cut = false;
+    if (c->is_other) {
+        return;
+    }
+    check_entry_end(c, 0);
+    if (c->records_count == 0) {
+        check_tell(c, ACH_RULE_ORDER, 0, "the file is empty");
+    } else if (c->place != ACH_BEHIND) {
+        check_tell(c, ACH_RULE_ORDER, 0, "the file ends without a file control: it may be cut off");
+    } else if (c->records_count % ACH_BLOCKING_FACTOR != 0) {
+        check_tell(c, ACH_RULE_BLOCKING, 0, "the last block of ten records lacks %u lines of nines",
+                   (unsigned)(ACH_BLOCKING_FACTOR - c->records_count % ACH_BLOCKING_FACTOR));
+    }
+}

@@ -1,0 +1,266 @@
+/* Entries and their addenda. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "shard/ach/verify/check_part.h"
+
+/* --- What a transaction code says ----------------------------------------------------------- */
+
+struct code {
+    bool is_known, is_debit, is_prenote, is_zero, is_inbound, is_loan_debit;
+};
+
+/* The first digit is the kind of account, the second what is done: 1 and 6 come back from
+ * banks, 2 and 7 pay, 3 and 8 are prenotes, 4 and 9 carry remittance only; 55 is a
+ * reversal's. */
+static struct code code_of(unsigned number)
+{
+    unsigned account = number / 10;
+    unsigned what = number % 10;
+    bool is_loan = account == 5;
+    struct code code = {.is_known = account >= 2 && account <= 5 && what != 0 && (what != 5 || is_loan) &&
+                                    (!is_loan || what <= 6),
+                        .is_debit = what >= 5,
+                        .is_inbound = what == 1 || what == 6,
+                        .is_prenote = what == 3 || what == 8,
+                        .is_zero = what == 4 || what == 9,
+                        .is_loan_debit = is_loan && what == 5};
+    return code;
+}
+
+static void code_look(struct ach_check *c, struct code code, unsigned number)
+{
+    unsigned column = COLUMN(ED_CODE);
+    if (!code.is_known) {
+        check_tell(c, ACH_RULE_CODE, column, "%02u is no transaction code", number);
+        return;
+    }
+    if ((c->service_class == 220 && code.is_debit) || (c->service_class == 225 && !code.is_debit)) {
+        check_tell(c, ACH_RULE_SERVICE_CLASS, column, "a %s in a batch of service class %u",
+                   code.is_debit ? "debit" : "credit", c->service_class);
+    }
+    if (code.is_inbound || c->class == NULL || !c->class->is_interpreted) {
+        return;
+    }
+    if (code.is_loan_debit && !c->is_reversal) {
+        check_tell(c, ACH_RULE_CODE, column, "a loan account is debited by a REVERSAL only");
+    }
+    if (code.is_zero && !c->class->is_business) {
+        check_tell(c, ACH_RULE_CODE, column, "a zero-dollar entry with remittance data is CCD or CTX");
+    }
+}
+
+/* --- Entries ------------------------------------------------------------------------------------ */
+
+static void amount_look(struct ach_check *c, struct code code, uint64_t cents)
+{
+    bool is_ruled = code.is_known && c->class != NULL && c->class->is_interpreted && !code.is_inbound;
+    if (is_ruled && (code.is_prenote || code.is_zero) != (cents == 0)) {
+        check_tell(c, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT), "%s",
+                   cents == 0 ? "an amount of zero is a prenote's or a zero-dollar entry's"
+                              : "a prenote or zero-dollar entry has an amount of zero");
+    }
+}
+
+/* What an entry class asks of the receivers' entries, and not of the originator's own, which
+ * balances a batch. */
+static void receiver_look(struct ach_check *c, uint64_t line, const uint8_t *r)
+{
+    char text[160];
+    uint64_t number = 0;
+    uint64_t cents = 0;
+    const struct ach_class *class = c->class;
+    struct code code =
+        DIGITS(r, ED_CODE, &number) ? code_of((unsigned)number) : (struct code){.is_known = false};
+    if (class == NULL || !class->is_interpreted || !code.is_known || code.is_inbound) {
+        return;
+    }
+    if (class->is_debit && !code.is_debit && !c->is_reversal) {
+        (void)snprintf(text, sizeof text, "%.3s takes debits only, but for a REVERSAL", class->code);
+        check_tell_at(c, line, ACH_RULE_CODE, COLUMN(ED_CODE), text);
+    }
+    if (class->max_cents != 0 && DIGITS(r, ED_AMOUNT, &cents) && cents > class->max_cents) {
+        (void)snprintf(text, sizeof text, "more than %.3s takes: at most %u.%02u", class->code,
+                       class->max_cents / 100, class->max_cents % 100);
+        check_tell_at(c, line, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT), text);
+    }
+    if (!code.is_debit && IS(c->header, BH_DESCRIPTION, "ACCTVERIFY") && DIGITS(r, ED_AMOUNT, &cents) &&
+        cents > MICRO_ENTRY_MAX_CENTS) {
+        check_tell_at(c, line, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT),
+                      "a credit with ACCTVERIFY is under one dollar");
+    }
+    if (class->has_serial &&
+        (class->entry == ACH_ENTRY_POP ? IS_NOTHING(r, PO_SERIAL) : IS_NOTHING(r, ED_INDIVIDUAL_ID))) {
+        (void)snprintf(text, sizeof text, "%.3s needs the check's serial number", class->code);
+        check_tell_at(c, line, ACH_RULE_MANDATORY, COLUMN(ED_INDIVIDUAL_ID), text);
+    }
+    if (class->entry == ACH_ENTRY_POP && (IS_NOTHING(r, PO_CITY) || IS_NOTHING(r, PO_STATE))) {
+        check_tell_at(c, line, ACH_RULE_MANDATORY, COLUMN(PO_CITY),
+                      "the terminal's city or state is missing");
+    }
+}
+
+/* The last entry of a mixed batch, if it makes debits and credits equal: known by what follows. */
+static bool is_offset(const struct ach_check *c, uint8_t next)
+{
+    return next == '8' && c->addenda == 0 && c->batch.debit == c->batch.credit && c->batch.debit > 0;
+}
+
+static void fields_look(struct ach_check *c, const uint8_t *r)
+{
+    const struct ach_class *class = c->class;
+    uint8_t type = r[ED_DISCRETIONARY_AT];
+    bool is_type = type == 'R' || type == 'S';
+    bool is_ctx = class->entry == ACH_ENTRY_CTX;
+    if (IS_NOTHING(r, ED_ACCOUNT)) {
+        check_tell(c, ACH_RULE_MANDATORY, COLUMN(ED_ACCOUNT), "the account number is missing");
+    } else if (r[ED_ACCOUNT_AT] == ' ') {
+        check_tell(c, ACH_RULE_MANDATORY, COLUMN(ED_ACCOUNT), "the account number is not left justified");
+    }
+    if (!class->may_lack_name && (is_ctx ? IS_NOTHING(r, CX_NAME) : IS_NOTHING(r, ED_NAME))) {
+        check_tell(c, ACH_RULE_MANDATORY, is_ctx ? COLUMN(CX_NAME) : COLUMN(ED_NAME),
+                   "the receiver's name is missing");
+    }
+    if (class->payment_type == ACH_TYPE_MUST && !is_type) {
+        check_tell(c, ACH_RULE_MANDATORY, COLUMN(ED_DISCRETIONARY), "the payment type of %.3s is R or S",
+                   class->code);
+    }
+}
+
+static void trace_look(struct ach_check *c, const uint8_t *trace, bool is_inbound)
+{
+    if (!is_inbound && memcmp(trace, c->header + BH_ODFI_AT, BH_ODFI_SIZE) != 0) {
+        check_tell(c, ACH_RULE_TRACE, COLUMN(ED_TRACE),
+                   "the trace number does not begin with the originating DFI of the batch");
+    }
+    if (c->has_trace && memcmp(trace, c->trace, ED_TRACE_SIZE) <= 0) {
+        check_tell(c, ACH_RULE_TRACE, COLUMN(ED_TRACE), "the trace number does not ascend within its batch");
+    }
+    c->has_trace = true;
+    memcpy(c->trace, trace, ED_TRACE_SIZE);
+}
+
+/* Forward entries and what comes back never share a batch, and the operator writes the
+ * settlement date of the latter alone. */
+static void direction_look(struct ach_check *c, bool is_inbound)
+{
+    if (!c->has_forward && !is_inbound &&
+        !verify_is_nothing(c->header + BH_SETTLEMENT_AT, BH_SETTLEMENT_SIZE)) {
+        check_tell_at(c, c->header_line, ACH_RULE_BATCH_HEADER, COLUMN(BH_SETTLEMENT),
+                      "the settlement date is the operator's to write: leave it blank");
+    }
+    bool is_mixed = is_inbound ? c->has_forward : c->has_inbound;
+    if (is_mixed && !(c->has_forward && c->has_inbound)) { /* Told once a batch. */
+        check_tell(c, ACH_RULE_CODE, COLUMN(ED_CODE),
+                   "returns or changes share a batch with forward entries");
+    }
+    c->has_inbound |= is_inbound;
+    c->has_forward |= !is_inbound;
+}
+
+void check_entry(struct ach_check *c, const uint8_t *r)
+{
+    uint64_t number = 0;
+    uint64_t cents = 0;
+    uint64_t rdfi = 0;
+    check_characters(c, c->class != NULL && c->class->is_interpreted ? c->class->entry : ACH_ENTRY, r);
+    struct code code =
+        DIGITS(r, ED_CODE, &number) ? code_of((unsigned)number) : (struct code){.is_known = false};
+    code_look(c, code, (unsigned)number);
+    direction_look(c, code.is_inbound);
+    if (DIGITS(r, ED_RDFI, &rdfi) && !verify_routing_number(r + ED_RDFI_AT)) {
+        check_tell(c, ACH_RULE_CHECK_DIGIT, COLUMN(ED_CHECK), "the receiving DFI's check digit is wrong");
+    }
+    if (DIGITS(r, ED_AMOUNT, &cents)) {
+        amount_look(c, code, cents);
+    }
+    if (c->service_class != 200 && !c->is_cut) {
+        receiver_look(c, c->line, r);
+    }
+    if (c->class != NULL && c->class->is_interpreted && !code.is_inbound) {
+        fields_look(c, r);
+    }
+    trace_look(c, r + ED_TRACE_AT, code.is_inbound);
+    c->batch.records++;
+    c->batch.hash += rdfi;
+    c->batch.debit += code.is_known && code.is_debit ? cents : 0;
+    c->batch.credit += code.is_known && !code.is_debit ? cents : 0;
+    c->entries_count++;
+    memcpy(c->entry, r, ACH_RECORD_SIZE);
+    c->entry_line = c->line;
+    c->is_entry_cut = c->is_cut;
+    c->addenda = 0;
+}
+
+/* --- Addenda -------------------------------------------------------------------------------------- */
+
+void check_addenda(struct ach_check *c, const uint8_t *r)
+{
+    uint64_t n = 0;
+    bool is_05 = IS(r, AD_CODE, "05");
+    c->batch.records++;
+    if (c->entry_line == 0) {
+        check_tell(c, ACH_RULE_ORDER, 1, "an addenda record that follows no entry");
+        return;
+    }
+    c->addenda++;
+    check_characters(c,
+                     is_05                  ? ACH_ADDENDA_05
+                     : IS(r, AD_CODE, "98") ? ACH_ADDENDA_98
+                     : IS(r, AD_CODE, "99") ? ACH_ADDENDA_99
+                                            : ACH_RECORD_KINDS,
+                     r);
+    bool is_return = IS(r, AD_CODE, "99");
+    if ((is_return || IS(r, AD_CODE, "98")) &&
+        (r[AR_REASON_AT] != (is_return ? 'R' : 'C') || !check_digits(r + AR_REASON_AT + 1, 2, &n))) {
+        check_tell(c, ACH_RULE_ADDENDA, COLUMN(AR_REASON), "%s",
+                   is_return ? "a return reason is R and two digits" : "a change code is C and two digits");
+    }
+    if ((is_return || IS(r, AD_CODE, "98")) &&
+        memcmp(r + AR_TRACE_AT, c->entry + ED_TRACE_AT, ED_TRACE_SIZE) != 0) {
+        check_tell(c, ACH_RULE_TRACE, COLUMN(AR_TRACE), "the addenda's trace number is not its entry's");
+    }
+    if (is_05 && DIGITS(r, AD_SEQUENCE, &n) && n != c->addenda) {
+        check_tell(c, ACH_RULE_ADDENDA, COLUMN(AD_SEQUENCE), "the addenda sequence number is not %" PRIu64,
+                   c->addenda);
+    }
+    if (is_05 && memcmp(r + AD_ENTRY_AT, c->entry + ED_TRACE_AT + BH_ODFI_SIZE, AD_ENTRY_SIZE) != 0) {
+        check_tell(c, ACH_RULE_ADDENDA, COLUMN(AD_ENTRY),
+                   "the entry detail sequence number is not the end of its entry's trace number");
+    }
+}
+
+void check_entry_end(struct ach_check *c, uint8_t next)
+{
+    char text[160];
+    const uint8_t *e = c->entry;
+    uint64_t told = 0;
+    if (c->entry_line == 0) {
+        return;
+    }
+    if (c->service_class == 200 && !c->is_entry_cut && !is_offset(c, next)) {
+        receiver_look(c, c->entry_line, e);
+    }
+    if ((c->addenda > 0) != (e[ED_ADDENDA_AT] == '1')) {
+        check_tell_at(c, c->entry_line, ACH_RULE_ADDENDA, COLUMN(ED_ADDENDA),
+                      c->addenda > 0 ? "the addenda indicator is not 1, and addenda follow"
+                                     : "the addenda indicator is not 0, and no addenda follow");
+    }
+    bool is_ruled = c->class != NULL && c->class->is_interpreted && !c->has_inbound;
+    if (is_ruled && c->addenda > c->class->addenda_max) {
+        (void)snprintf(text, sizeof text, "%" PRIu64 " addenda records: %.3s takes at most %" PRIu32,
+                       c->addenda, c->class->code, c->class->addenda_max);
+        check_tell_at(c, c->entry_line, ACH_RULE_ADDENDA, COLUMN(ED_ADDENDA), text);
+    }
+    if (is_ruled && c->class->is_business && c->addenda == 0 && DIGITS(e, ED_CODE, &told) &&
+        code_of((unsigned)told).is_zero) {
+        check_tell_at(c, c->entry_line, ACH_RULE_ADDENDA, COLUMN(ED_ADDENDA),
+                      "a zero-dollar entry without the remittance data that it is for");
+    }
+    if (is_ruled && c->class->entry == ACH_ENTRY_CTX && DIGITS(e, CX_ADDENDA_COUNT, &told) &&
+        told != c->addenda) {
+        check_tell_at(c, c->entry_line, ACH_RULE_ADDENDA, COLUMN(CX_ADDENDA_COUNT),
+                      "the number of addenda records is not that of those that follow");
+    }
+    c->entry_line = 0;
+}

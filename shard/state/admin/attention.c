@@ -1,0 +1,304 @@
+/* What of a shard's windows a person should look at, from the rows alone. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "shard/state/rows/effect.h"
+#include "shard/state/inbound/inbound.h"
+#include "shard/state/rows/modifier.h"
+#include "shard/state/rows/store.h"
+
+struct attention_list {
+    struct rows *rows;
+    struct arena *arena;
+    int64_t now_ms;
+    struct bytes found; /* struct attention */
+    struct hold_row *holds;
+    size_t holds_count;
+};
+
+static void PRINTF_LIKE(4, 5)
+    add(struct attention_list *l, const char *kind, const struct window_id *window, const char *fmt, ...)
+{
+    struct attention a = {.kind = kind};
+    char day[DAY_TEXT_SIZE];
+    int n = window == NULL
+                ? 0
+                : snprintf(a.text, sizeof a.text, "window %s/%s ", day_text(window->day, day), window->name);
+    va_list args;
+    va_start(args, fmt);
+    (void)vsnprintf(a.text + n, sizeof a.text - (size_t)n, fmt, args);
+    va_end(args);
+    bytes_append(&l->found, &a, sizeof a);
+}
+
+/* What people hold, who it was, and until when. */
+static enum sg_err add_holds(struct attention_list *l)
+{
+    const struct hold_row *h;
+    char aba[ABA_TEXT_SIZE];
+    char until[TIME_TEXT_SIZE];
+    char by[CALLER_SIZE];
+    enum sg_err err = state_holds(l->rows, l->arena, &l->holds, &l->holds_count);
+    h = l->holds;
+    (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
+    for (size_t i = 0; err == SG_OK && i < l->holds_count; i++) {
+        const struct window_id *met = h[i].closed.name[0] != '\0' ? &h[i].closed : NULL;
+        const char *window = met != NULL ? met->name : h[i].window;
+        char reason[REASON_SIZE_MAX + 1];
+        (void)span_cstr(h[i].by, by, sizeof by);
+        (void)span_cstr(h[i].reason, reason, sizeof reason);
+        (void)time_text(h[i].expires_ms, until);
+        if (h[i].file != 0) {
+            add(l, "hold", NULL,
+                "file %" PRIu64 " stays here until %s, held by %s: 'shardgate files release %" PRIu64
+                " --shard %s' ends it: %s",
+                h[i].file, until, by[0] != '\0' ? by : "nobody known", h[i].file, aba, reason);
+        } else if (h[i].is_shard && h[i].streams_count > 0) {
+            add(l, "hold", NULL,
+                "nothing of stream " SPAN_FMT
+                " goes to the bank until %s, held by %s: 'shardgate shards release "
+                "%s --stream " SPAN_FMT "' ends it: %s",
+                SPAN_ARG(h[i].streams[0]), until, by[0] != '\0' ? by : "nobody known", aba,
+                SPAN_ARG(h[i].streams[0]), reason);
+        } else if (h[i].is_shard) {
+            add(l, "hold", NULL,
+                "nothing goes to the bank until %s, held by %s: 'shardgate shards release %s' ends it: %s",
+                until, by[0] != '\0' ? by : "nobody known", aba, reason);
+        } else {
+            add(l, "hold", met,
+                "%s%sfiles stay here until %s, held by %s: 'shardgate windows release %s%s%s': %s",
+                met != NULL         ? "is closed: its "
+                : window[0] != '\0' ? window
+                                    : "the next window",
+                met != NULL ? "" : " to close: its ", until, by[0] != '\0' ? by : "nobody known", aba,
+                window[0] != '\0' ? " --window " : "", window, reason);
+        }
+    }
+    return err;
+}
+
+/* Payments that a person holds go by themselves: status says so beforehand. */
+static enum sg_err add_held_payments(struct attention_list *l)
+{
+    char aba[ABA_TEXT_SIZE];
+    char until[TIME_TEXT_SIZE];
+    uint64_t seq;
+    int64_t until_ms;
+    enum sg_err err = state_first_held(l->rows, &seq, &until_ms);
+    if (err == SG_OK) {
+        add(l, "hold", NULL,
+            "payments are held for a time, the first until %s: 'shardgate transfers list %s --state held' "
+            "shows them",
+            time_text(until_ms, until), aba_text((struct aba){(uint32_t)l->rows->group}, aba));
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+/* By add_holds(). */
+static bool is_told(const struct attention_list *l, const struct window_id *w)
+{
+    bool is_told = false;
+    for (size_t i = 0; i < l->holds_count; i++) {
+        const struct window_id *met = &l->holds[i].closed;
+        is_told = is_told || (met->day.n == w->day.n && strcmp(met->name, w->name) == 0);
+    }
+    return is_told;
+}
+
+/* Whose files wait for a person: until they are made, and while one is on hold. */
+static enum sg_err add_held(struct attention_list *l, const struct window_row *w,
+                            const struct file_row *files, size_t files_count)
+{
+    char aba[ABA_TEXT_SIZE];
+    uint64_t held = 0;
+    for (size_t i = 0; i < files_count; i++) {
+        const struct window_id *id = &files[i].seal.window;
+        bool is_its = id->day.n == w->id.day.n && strcmp(id->name, w->id.name) == 0;
+        held += is_its && file_is_held_with_window(&files[i]) ? 1 : 0;
+    }
+    if (w->state == WINDOW_CLOSED || held > 0) {
+        add(l, "hold", &w->id,
+            "was missed and is on hold with %" PRIu64
+            " files: 'shardgate windows release %s --window %s' lets them go to the bank",
+            w->files_count, aba_text((struct aba){(uint32_t)l->rows->group}, aba), w->id.name);
+    }
+    return SG_OK;
+}
+
+/* Newest first: a missed window is of interest until a later one has taken what it
+ * left, and only the newest that is done tells what still lies there. */
+static enum sg_err add_windows(struct attention_list *l, const struct file_row *files, size_t files_count)
+{
+    struct window_row *w;
+    size_t count;
+    char aba[ABA_TEXT_SIZE];
+    bool is_later_done = false;
+    enum sg_err err = state_windows(l->rows, ATTENTION_WINDOWS_MAX, l->arena, &w, &count);
+    (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        if (w[i].state == WINDOW_MISSED && !is_later_done) {
+            add(l, "window", &w[i].id,
+                "was missed: its transfers go into the next one, or now with 'shardgate windows close %s'",
+                aba);
+        }
+        if (w[i].left_behind_count > 0 && !is_later_done) {
+            add(l, "left behind", &w[i].id,
+                "left %" PRIu64 " due transfers behind, which the settings take no more: 'shardgate events "
+                "%s' says why; give "
+                "them their originator or limit back, or cancel them",
+                w[i].left_behind_count, aba);
+        }
+        if (w[i].hold && !is_told(l, &w[i].id)) {
+            err = add_held(l, &w[i], files, files_count);
+        }
+        is_later_done = is_later_done || w[i].state == WINDOW_SEALED;
+    }
+    return err;
+}
+
+/* A closed window that waits because the newest file's creation day has no modifier
+ * left. When that day is over, it goes on by itself. */
+static enum sg_err add_modifiers(struct attention_list *l)
+{
+    struct window_row *open;
+    struct file_row *newest;
+    size_t open_count;
+    size_t count = 0;
+    char modifier = 0;
+    char day[DAY_TEXT_SIZE];
+    enum sg_err err = state_windows_open_work(l->rows, l->arena, &open, &open_count);
+    if (err == SG_OK && open_count > 0) {
+        err = state_files(l->rows, 1, l->arena, &newest, &count);
+    }
+    if (err != SG_OK || count == 0) {
+        return err;
+    }
+    err = state_modifier(l->rows, newest->seal.creation_day, &modifier);
+    if (err == SG_OK && modifier == 0) {
+        add(l, "modifiers", &open[0].id,
+            "waits: all %d file ID modifiers of %s are used, the rest of its transfers go into files of the "
+            "next day; larger files (limits.max_lines) need fewer",
+            FILE_MODIFIERS, day_text(newest->seal.creation_day, day));
+    }
+    return err;
+}
+
+/* Programs of others that miss what happens. */
+static enum sg_err add_hooks(struct attention_list *l)
+{
+    struct hook_row *h;
+    size_t count;
+    char aba[ABA_TEXT_SIZE];
+    char since[TIME_TEXT_SIZE];
+    enum sg_err err = state_hooks(l->rows, l->arena, &h, &count);
+    (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        char why[160];
+        char name[NAME_SIZE_MAX + 1];
+        (void)span_cstr(h[i].name, name, sizeof name);
+        (void)span_cstr(h[i].why, why, sizeof why);
+        if (h[i].lost_count > 0) {
+            add(l, "webhook", NULL,
+                "%s was not sent %" PRIu64 " events: 'shardgate webhooks reset %s %s --from %" PRIu64
+                "' sends them again",
+                name, h[i].lost_count, aba, name, h[i].lost_first - 1);
+        } else if (h[i].failing_ms != 0) {
+            add(l, "webhook", NULL, "%s takes no events since %s: %s", name,
+                time_text(h[i].failing_ms, since), why);
+        }
+    }
+    return err;
+}
+
+/* A file of the bank's that failed may hold returns. The bank has mended it when its name has a newer file. */
+static enum sg_err add_failed(struct attention_list *l, const char *aba)
+{
+    struct page page = {.rows_max = ATTENTION_FILES_MAX};
+    struct inbound_row *f;
+    size_t count = 0;
+    enum sg_err err = state_inbound_page(l->rows, &page, l->arena, &f, &count);
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        struct inbound_row newest = {.number = 0};
+        if (f[i].state == INBOUND_FAILED && f[i].ended_ms > l->now_ms - INBOUND_TROUBLE_MS) {
+            err = state_inbound_named(l->rows, f[i].dir, f[i].name, l->arena, &newest);
+            err = err == SG_NOTFOUND ? SG_OK : err;
+        }
+        if (newest.number == f[i].number) {
+            add(l, "inbound", NULL,
+                "inbound file %" PRIu64 " can't be taken ('shardgate inbound show %s %" PRIu64
+                "'): " SPAN_FMT,
+                f[i].number, aba, f[i].number, SPAN_ARG(f[i].reason));
+        }
+    }
+    return err;
+}
+
+/* Payments that the bank has not made, until a person has sent the file again or put payments into the next one. */
+static enum sg_err add_rejected(struct attention_list *l, const char *aba)
+{
+    struct file_row *f;
+    size_t count = 0;
+    enum sg_err err = state_files(l->rows, ATTENTION_FILES_MAX, l->arena, &f, &count);
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        bool is_rejected = f[i].answer == FILE_ANSWER_REJECTED || f[i].answer == FILE_ANSWER_PARTLY;
+        if (is_rejected && f[i].state == FILE_UPLOADED && f[i].requeued.count == 0 &&
+            f[i].answered_ms > l->now_ms - INBOUND_TROUBLE_MS) {
+            add(l, "rejected", NULL,
+                "the bank has rejected %sfile %" PRIu64 ": 'shardgate files show %" PRIu64
+                " --shard %s' says why, and 'files requeue' puts the payments into the next file",
+                f[i].answer == FILE_ANSWER_PARTLY ? "payments of " : "", f[i].seal.file, f[i].seal.file, aba);
+        }
+    }
+    return err;
+}
+
+/* What the bank has sent. */
+static enum sg_err add_inbound(struct attention_list *l)
+{
+    struct counters_row c;
+    char aba[ABA_TEXT_SIZE];
+    enum sg_err err = store_get_counters(l->rows, &c);
+    if (err != SG_OK || c.inbound_count == 0) {
+        return err;
+    }
+    (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
+    if (c.exceptions_count > 0) {
+        add(l, "exceptions", NULL,
+            "%" PRIu64 " items of what the bank has sent change no payment before a person has decided: "
+            "'shardgate exceptions list %s' says what to do",
+            c.exceptions_count, aba);
+    }
+    err = add_rejected(l, aba);
+    return err == SG_OK ? add_failed(l, aba) : err;
+}
+
+enum sg_err state_attention(struct rows *r, const struct file_row *files, size_t files_count, int64_t now_ms,
+                            struct arena *a, struct attention **out, size_t *count)
+{
+    struct attention_list l = {.rows = r, .arena = a, .now_ms = now_ms, .found = BYTES_NONE};
+    enum sg_err err = add_holds(&l);
+    if (err == SG_OK) {
+        err = add_held_payments(&l);
+    }
+    if (err == SG_OK) {
+        err = add_modifiers(&l);
+    }
+    if (err == SG_OK) {
+        err = add_windows(&l, files, files_count);
+    }
+    if (err == SG_OK) {
+        err = add_hooks(&l);
+    }
+    if (err == SG_OK) {
+        err = add_inbound(&l);
+    }
+    *count = err == SG_OK ? l.found.n / sizeof **out : 0;
+    *out = arena_array(a, *count, sizeof **out);
+    if (*count > 0) {
+        memcpy(*out, l.found.p, l.found.n);
+    }
+    bytes_release(&l.found);
+    return err;
+}

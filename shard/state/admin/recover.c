@@ -1,0 +1,226 @@
+/* A shard goes on in another cluster than the one that had it: restored from a backup, or taken over from what is left
+ * after a majority was lost (docs/recovery.md).
+ *
+ * Its rows are those of some moment. The old cluster may have gone on behind it, for hours or for one entry, and nobody
+ * can ask it. Whatever was on its way at that moment, or waited for its cut-off, it may have sent. That money must not go
+ * twice, so from here on only a person lets it go, who has asked the bank (I-38):
+ *
+ *   - A file that is sealed, claimed, staged or being pushed comes on hold, and says what to ask. So does one that was on hold:
+ *     somebody may have released or resolved it since. Only UPLOADED, which rests on evidence, and ABANDONED stay as they are.
+ *   - It counts as attempted, though we know of no attempt. Else it would pass for one that is held with its window alone,
+ *     of which the bank knows nothing, and would go with the window's release or when its time is over.
+ *   - A file that is being sealed in steps is sealed to its end, or given up, as any leader would do; then it is one of these.
+ *   - Each payment that waits is held, also one that a closed window has: the window makes no file of it then. One that was
+ *     held before is held anew, so that neither an answer to its screening nor a release that was proposed then lets it go.
+ *   - Payments of a rejected file that had not gone into another one yet stay in it: somebody asks for it once more.
+ *   - What one person had proposed is rejected. "The bank has nothing, send it again" was true then; a second one may have
+ *     approved it in the old cluster, too.
+ *
+ * What it sent since has names and numbers, too, that we know nothing of: trace numbers go on a third of their round further,
+ * and of today's file ID modifiers half of those that are left stay unused.
+ *
+ * What comes later is new: nobody else has it. All of this happens before any process has the rows, so there is no leader
+ * that could have acted on them as they were. */
+#include <inttypes.h>
+
+#include "proto/base/fault.h"
+#include "shard/state/families.h"
+#include "shard/state/rows/life.h"
+#include "shard/state/rows/modifier.h"
+#include "shard/state/admin/proposal.h"
+#include "shard/state/files/requeue.h"
+
+#define DAY_MS INT64_C(86400000)
+
+/* As a person would write it to the bank, with what that counts. */
+static struct span file_question(struct apply *a, const struct file_row *f, struct span why)
+{
+    const struct file_totals t = seal_control(&f->seal);
+    return apply_text(
+        a,
+        span_str(arena_printf(
+            a->arena,
+            SPAN_FMT ": it may have been sent. Ask the bank: does it have this file (entries "
+                     "%" PRIu32 ", debit %" PRId64 ".%02" PRId64 ", credit %" PRId64 ".%02" PRId64 ")?",
+            SPAN_ARG(why), t.entries, t.debit.n / 100, t.debit.n % 100, t.credit.n / 100, t.credit.n % 100)),
+        REASON_SIZE_MAX);
+}
+
+static enum sg_err hold_file(struct apply *a, struct file_row *f, struct span why)
+{
+    f->cancel_wanted = false; /* Decided in the old cluster, which may have gone another way. */
+    f->resolve = FILE_RESOLVE_NONE;
+    f->attempts_count += f->attempts_count == 0;
+    f->reason = file_question(a, f, why);
+    if (f->state != FILE_HOLD) {
+        file_move(f, FILE_HOLD);
+    }
+    enum sg_err err = store_put_file(a->rows, f);
+    return err == SG_OK
+               ? apply_event(a, "file.hold", f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)))
+               : err;
+}
+
+static bool file_is_open(const struct file_row *f)
+{
+    return f->state != FILE_UPLOADED && f->state != FILE_ABANDONED;
+}
+
+/* Half of what is left of today's modifiers: today is one of two days, whichever zone the shard goes by. */
+static enum sg_err leave_modifiers(struct apply *a, int64_t time_ms)
+{
+    enum sg_err err = SG_OK;
+    for (int64_t ms = time_ms - DAY_MS / 2; err == SG_OK && ms <= time_ms + DAY_MS / 2; ms += DAY_MS) {
+        struct day day = {(int32_t)(ms / DAY_MS)};
+        uint64_t mask = 0;
+        err = store_get_modifiers(a->rows, day, &mask);
+        unsigned left = FILE_MODIFIERS - (unsigned)__builtin_popcountll(mask);
+        for (unsigned i = 0; i < left / 2; i++) {
+            mask |= modifier_bit(modifier_first_free(mask));
+        }
+        err = err == SG_OK ? store_put_modifiers(a->rows, day, mask) : err;
+    }
+    return err;
+}
+
+/* The old cluster may have given the next numbers to payments and files that we know nothing of. */
+static enum sg_err leave_numbers(struct apply *a, int64_t time_ms)
+{
+    uint32_t away = TRACE_SEQUENCE_MAX / 3; /* They go round. */
+    a->counters.next_trace = (a->counters.next_trace - 1 + away) % TRACE_SEQUENCE_MAX + 1;
+    a->counters.next_event += RECOVERY_AWAY; /* Receivers know events by their numbers. */
+    a->has_effect = true;
+    return leave_modifiers(a, time_ms);
+}
+
+static enum sg_err hold_files(struct apply *a, struct recovery *x)
+{
+    struct file_row *files;
+    size_t count = 0;
+    enum sg_err err = state_files_open_work(a->rows, a->arena, &files, &count);
+    for (uint64_t life = 0; err == SG_OK && life <= x->lives_between; life++) {
+        err = leave_numbers(a, x->time_ms);
+    }
+    err = err == SG_OK ? proposals_reject(a, span_str("recovery")) : err;
+    err = err == SG_OK ? requeue_stop(a) : err;
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        if (file_is_open(&files[i])) {
+            x->files++;
+            err = hold_file(a, &files[i], x->why);
+        }
+    }
+    x->step++;
+    return err;
+}
+
+static enum sg_err keep_transfers(struct apply *a, struct recovery *x)
+{
+    enum transfer_state state = x->step == RECOVERY_HELD          ? TRANSFER_HELD
+                                : x->step == RECOVERY_QUARANTINED ? TRANSFER_QUARANTINED
+                                                                  : TRANSFER_PENDING;
+    struct page page = {.after = x->after, .rows_max = RECOVERY_TRANSFERS};
+    struct transfer_row *rows;
+    size_t count = 0;
+    enum sg_err err = state_transfers_page(a->rows, &page, state, a->arena, &rows, &count);
+    for (size_t i = 0; err == SG_OK && i < count && !FAULT_BUG("recovered-unasked"); i++) {
+        const char *before = rows[i].held_why.n > 0 && transfer_is_kept(rows[i].state) ? "; before: " : "";
+        const char *why = arena_printf(a->arena, SPAN_FMT ": it may have been sent, ask the bank%s" SPAN_FMT,
+                                       SPAN_ARG(x->why), before,
+                                       SPAN_ARG(before[0] == '\0' ? SPAN_NONE : rows[i].held_why));
+        x->transfers++;
+        err = apply_keep(a, &rows[i], apply_text(a, span_str(why), REASON_SIZE_MAX));
+    }
+    x->after = page.next;
+    if (!page.more) {
+        x->after = 0;
+        x->step++;
+    }
+    return err;
+}
+
+/* What a leader would do by itself, by the same way as its commands. */
+static enum sg_err carry_out(struct rows *r, uint64_t index, const struct counters_row *counters,
+                             struct command *c, struct arena *a)
+{
+    struct bytes encoded = BYTES_NONE;
+    struct bytes answer = BYTES_NONE;
+    struct command_result result = {.err = SG_OK};
+    c->level = state_level(counters);
+    command_encode(c, &encoded);
+    enum sg_err err = state_apply(r, index, counters->term, span_bytes(&encoded), &answer);
+    err = err == SG_OK ? command_result_decode(span_bytes(&answer), a, &result) : err;
+    if (err == SG_OK && result.err != SG_OK) {
+        struct state_key key = key_table(TABLE_COUNTERS);
+        err = store_corrupt(r, &key, "what was begun in the old cluster does not go on");
+    }
+    bytes_release(&encoded);
+    bytes_release(&answer);
+    return err;
+}
+
+/* The cluster stands at this level, and the shard's leader had not said so yet. */
+static struct command raise_level(const struct recovery *x)
+{
+    return (struct command){
+        .kind = COMMAND_LEVEL,
+        .time_ms = x->time_ms,
+        .level_change = {.to = LEVEL_HOLDS, .program = span_str(level_program(LEVEL_HOLDS))}};
+}
+
+/* Any leader goes on with a draft that it finds. */
+static struct command next_draft_step(const struct recovery *x, const struct draft_row *d)
+{
+    return (struct command){.kind = COMMAND_SEAL_STEP,
+                            .time_ms = x->time_ms,
+                            .seal_step = {.file = d->seal.file,
+                                          .from = d->judged_count + d->marked_count,
+                                          .count = SEAL_STEP_MEMBERS}};
+}
+
+enum sg_err state_recover(struct rows *r, uint64_t index, struct recovery *x)
+{
+    struct arena arena = ARENA_INIT;
+    struct command command = {.kind = COMMAND_HOLD, .time_ms = x->time_ms};
+    struct apply a = {.rows = r, .index = index, .command = &command, .arena = &arena};
+    struct draft_row draft;
+    enum sg_err err = store_get_counters(r, &a.counters);
+    enum sg_err has_draft = err == SG_OK ? store_get_draft(r, &arena, &draft) : err;
+    bool is_low = err == SG_OK && state_level(&a.counters) < LEVEL_HOLDS;
+    if (is_low || has_draft == SG_OK) {
+        struct command first = is_low ? raise_level(x) : next_draft_step(x, &draft);
+        err = carry_out(r, index, &a.counters, &first, &arena);
+        goto out;
+    }
+    if (has_draft != SG_NOTFOUND) {
+        err = has_draft;
+        goto out;
+    }
+    command.level = state_level(&a.counters);
+    const struct counters_row before = a.counters;
+    a.term = before.term; /* Nobody leads. */
+    if (x->step != RECOVERY_DONE) {
+        err = x->step == RECOVERY_FILES ? hold_files(&a, x) : keep_transfers(&a, x);
+    }
+    err = err == SG_OK && a.has_effect ? apply_settle(&a, &before) : err;
+out:
+    bytes_release(&a.scratch);
+    arena_release(&arena);
+    return err;
+}
+
+enum sg_err state_unasked(struct rows *r, uint64_t *files, uint64_t *transfers)
+{
+    struct arena arena = ARENA_INIT;
+    struct file_row *open;
+    struct counters_row counters;
+    size_t count = 0;
+    *files = 0;
+    enum sg_err err = store_get_counters(r, &counters);
+    err = err == SG_OK ? state_files_open_work(r, &arena, &open, &count) : err;
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        *files += file_is_open(&open[i]) && open[i].state != FILE_HOLD;
+    }
+    *transfers = err == SG_OK ? counters.pending_count - counters.held.count : 0;
+    arena_release(&arena);
+    return err;
+}

@@ -1,0 +1,255 @@
+#include "shard/state/files/push.h"
+
+#include <inttypes.h>
+
+#include "proto/base/fault.h"
+#include "shard/state/inbound/answer.h"
+#include "shard/state/rows/attempts.h"
+#include "shard/state/holds/hold.h"
+#include "shard/state/rows/life.h"
+#include "shard/state/files/partner.h"
+
+/* --- The one push --------------------------------------------------------------------- */
+
+/* Why this attempt may not be pushed now, or NULL. */
+static const char *judge_pushing(const struct apply *a, const struct file_row *f,
+                                 const struct attempt_row *attempt)
+{
+    if (!push_is_once(attempt)) {
+        return "an attempt of class full needs none";
+    }
+    if (attempt->pushed) {
+        return "it was pushed before: it can only be looked for";
+    }
+    if (f->cancel_wanted) {
+        return "it is being taken back";
+    }
+    if (attempt->promise == BANK_CLASS_HOLD) {
+        return f->state == FILE_STAGED && attempt->attempt == f->staged_attempt ? NULL
+                                                                                : "it is not what is staged";
+    }
+    /* As with STAGED: a claim of an older term must never become the token. */
+    return f->state == FILE_CLAIMED && attempt->attempt == f->attempt && f->claim_term == a->term
+               ? NULL
+               : "it is not the newest claim of this term";
+}
+
+/* From here on one push of this attempt may reach the bank, at any time, and none but that one.
+ * Committed before it, because nobody can tell later whether it was sent. */
+enum sg_err apply_pushing(struct apply *a, struct file_row *f)
+{
+    struct attempt_row attempt;
+    uint64_t number = a->command->file.attempt;
+    enum sg_err err = attempt_get(a->rows, f->seal.file, number, &attempt);
+    if (err == SG_NOTFOUND) {
+        return apply_refuse(a, SG_CONFLICT, "pushing refused: there is no such attempt");
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    const char *why = judge_pushing(a, f, &attempt);
+    if (why != NULL) {
+        return apply_refuse(a, SG_CONFLICT, "pushing refused: %s", why);
+    }
+    bool held = false;
+    err = hold_refuse(a, f, "pushing", &held);
+    if (err != SG_OK || held) {
+        return err;
+    }
+    attempt.pushed = true;
+    attempt.staged = true;
+    f->pushing_ms = a->command->time_ms > 0 ? a->command->time_ms : 1;
+    if (f->state == FILE_CLAIMED) {
+        f->staged_attempt = number;
+        file_move(f, FILE_STAGED);
+    }
+    err = attempt_put(a->rows, &attempt);
+    if (err == SG_OK) {
+        err = store_put_file(a->rows, f);
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    return apply_event(a, "file.pushing", f->seal.name,
+                       EVENT_FIELDS(event_number("attempt", number), event_span("by", a->command->node)));
+}
+
+/* --- Taken back ------------------------------------------------------------------------- */
+
+/* What is staged under class full any leader of old can move at any moment: its leader must take it
+ * back at the bank (step D). Under the other classes nobody moves it before PUSHING, which this
+ * entry forbids from now on; and after it the file is at the bank, or on hold, within moments. */
+enum sg_err file_want_cancel(struct apply *a, struct file_row *f, struct span reason)
+{
+    struct attempt_row attempt;
+    struct state_key key = key_attempt(f->seal.file, f->staged_attempt);
+    enum sg_err err =
+        store_must(a->rows, &key, attempt_get(a->rows, f->seal.file, f->staged_attempt, &attempt));
+    if (err != SG_OK || attempt.pushed) {
+        return err;
+    }
+    f->reason = apply_text(a, reason, REASON_SIZE_MAX);
+    if (push_is_once(&attempt)) {
+        return file_abandon(a, f, "plain");
+    }
+    f->cancel_wanted = true;
+    err = store_put_file(a->rows, f);
+    if (err != SG_OK) {
+        return err;
+    }
+    return apply_event(a, "file.cancel_wanted", f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)));
+}
+
+enum sg_err cancel_staged(struct apply *a, struct file_row *f)
+{
+    if (f->resolve == FILE_RESOLVE_UPLOADED || f->resolve == FILE_RESOLVE_RESEND) {
+        return upload_refuse(a, f, "cancel");
+    }
+    if (f->cancel_wanted) {
+        return apply_same(a, "its cancel is under way");
+    }
+    if (file_is_acknowledged(f)) {
+        return answer_refuse(a, f, "cancel");
+    }
+    if (f->pushing_ms != 0) {
+        return apply_refuse(a, SG_CONFLICT,
+                            "too late: file " SPAN_FMT
+                            " is being given to the bank; should it end on hold, resolve it then",
+                            SPAN_ARG(f->seal.name));
+    }
+    return file_want_cancel(a, f, a->command->file.reason);
+}
+
+/* --- Once more ------------------------------------------------------------------------- */
+
+enum sg_err push_again(struct apply *a, struct file_row *f)
+{
+    uint64_t number = f->staged_attempt != 0 ? f->staged_attempt : f->attempt;
+    if (file_is_acknowledged(f)) {
+        return answer_hold(a, f); /* The bank has said so since somebody wanted it to go again. */
+    }
+    f->staged_attempt = 0;
+    f->cancel_wanted = false;
+    f->verified = false;
+    f->uploaded_ms = 0;
+    f->confirmed_ms = 0;
+    f->confirmed_why = SPAN_NONE;
+    f->confirmed_by_totals = false;
+    file_move(f, FILE_SEALED);
+    enum sg_err err = store_put_file(a->rows, f);
+    if (err == SG_OK) { /* It may have been looked after to its end. */
+        err = store_mark(a->rows, key_number(TABLE_FILE_WORK, f->seal.file), SPAN_NONE);
+    }
+    err = err == SG_OK ? partner_again(a, f) : err;
+    if (err != SG_OK) {
+        return err;
+    }
+    return apply_event(a, "file.attempt_abandoned", f->seal.name,
+                       EVENT_FIELDS(event_number("attempt", number)));
+}
+
+/* Only a file that rests can be sent again: another one is on its way by itself. */
+static const char *judge_resend(const struct file_row *f)
+{
+    const char *told =
+        f->is_told ? "the bank has told of payments in it: it has them, and could pay them twice" : NULL;
+    if (f->stays) {
+        return "its stream has upload: never, and sends nothing";
+    }
+    if (f->requeued.count > 0 && !FAULT_BUG("resent-after-requeue")) {
+        return "payments of it were put into another file, and would be paid twice";
+    }
+    if (file_is_acknowledged(f)) {
+        return "the bank says that it has it, and could pay it twice";
+    }
+    switch (f->state) {
+    case FILE_SEALED:
+    case FILE_CLAIMED:
+    case FILE_STAGED:
+        return "it is on its way to the bank by itself; look again when it is uploaded or on hold";
+    case FILE_ABANDONED:
+        return "its transfers are cancelled: submit those that must still go with new ids";
+    case FILE_HOLD:
+        return f->attempts_count > 0
+                   ? told
+                   : "it was never sent: its window is on hold, 'shardgate windows release' "
+                     "lets it go";
+    case FILE_UPLOADED:
+        /* That its totals file is there, too, is our own knowledge and not the bank's word. */
+        return f->confirmed_ms != 0 && !f->confirmed_by_totals
+                   ? "the bank has confirmed that it has it, and could pay it twice"
+                   : told;
+    case FILE_STATES:
+        break;
+    }
+    check_failed(__FILE__, __LINE__, "a decoded row has a state");
+}
+
+/* The same words sent twice (a command that is repeated because its answer was lost) send
+ * nothing twice. An uploaded file has no staged copy left that anybody could deliver; that of a
+ * held one is taken back first. */
+enum sg_err apply_resend(struct apply *a, struct file_row *f)
+{
+    struct span reason = apply_text(a, a->command->file.reason, REASON_SIZE_MAX);
+    if (reason.n == 0) {
+        return apply_refuse(a, SG_INVALID,
+                            "resend refused: say who at the bank has said that it has nothing");
+    }
+    if (span_eq(reason, f->resent)) {
+        return apply_same(a, "for this reason it was sent again already; for another time say another one");
+    }
+    const char *why = judge_resend(f);
+    if (why != NULL) {
+        return apply_refuse(a, SG_CONFLICT, "resend refused: file " SPAN_FMT " is %s: %s",
+                            SPAN_ARG(f->seal.name), file_state_name(f->state), why);
+    }
+    f->resent = reason;
+    f->reason = reason;
+    answer_forget(f);
+    enum sg_err err = apply_event(a, "file.resend", f->seal.name, EVENT_FIELDS(event_span("reason", reason)));
+    if (err != SG_OK) {
+        return err;
+    }
+    if (f->state == FILE_UPLOADED) {
+        return push_again(a, f);
+    }
+    f->resolve = FILE_RESOLVE_RESEND;
+    return upload_end_hold(a, f);
+}
+
+/* --- What the endpoint promises ------------------------------------------------------------ */
+
+/* Each change is told; that an endpoint is found to be of class full is none, as long as
+ * nobody has found less. */
+enum sg_err apply_promise(struct apply *a)
+{
+    struct promise_row row = {.promise = BANK_CLASS_FULL};
+    enum bank_class found = a->command->file.promise;
+    struct span stream = a->command->file.stream;
+    enum sg_err err = store_get_promise(a->rows, stream, a->arena, &row);
+    if (err != SG_OK && err != SG_NOTFOUND) {
+        return err;
+    }
+    if (found == BANK_CLASS_UNKNOWN || found == row.promise) {
+        return apply_same(a, "the endpoint is of class %s already", bank_class_name(row.promise));
+    }
+    const char *was = bank_class_name(row.promise);
+    row = (struct promise_row){.promise = found,
+                               .index = a->index,
+                               .time_ms = a->command->time_ms,
+                               .node = apply_text(a, a->command->node, NAME_SIZE_MAX),
+                               .why = apply_text(a, a->command->file.reason, REASON_SIZE_MAX),
+                               .stream = stream};
+    err = store_put_promise(a->rows, &row);
+    if (err != SG_OK) {
+        return err;
+    }
+    return apply_event(
+        a, "alert", SPAN_NONE,
+        EVENT_FIELDS(event_text("reason", arena_printf(a->arena,
+                                                       "%s" SPAN_FMT "%sthe endpoint is of class %s now, and "
+                                                       "was %s%s" SPAN_FMT,
+                                                       stream.n > 0 ? "stream " : "", SPAN_ARG(stream),
+                                                       stream.n > 0 ? ": " : "", bank_class_name(found), was,
+                                                       row.why.n > 0 ? ": " : "", SPAN_ARG(row.why)))));
+}

@@ -1,0 +1,496 @@
+#include "shard/state/files/seal.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "proto/base/fault.h"
+#include "shard/ach/build/order.h"
+#include "shard/ach/rules/stream.h"
+#include "shard/state/rows/counters.h"
+#include "shard/state/families.h"
+#include "shard/state/rows/life.h"
+#include "shard/state/rows/modifier.h"
+#include "shard/state/files/partner.h"
+#include "shard/state/inbound/rates.h"
+#include "shard/state/files/requeue.h"
+#include "shard/state/transfers/reversal.h"
+#include "shard/state/transfers/waiting.h"
+
+static bool is_file_name(struct span name)
+{
+    for (size_t i = 0; i < name.n; i++) {
+        if (name.p[i] <= 0x20 || name.p[i] >= 0x7f || name.p[i] == '/' || name.p[i] == '\\') {
+            return false;
+        }
+    }
+    return name.n > 0 && name.p[0] != '.';
+}
+
+static const char *judge_numbers(const struct apply *a, const struct command_seal *s)
+{
+    if (s->file != a->counters.next_file) {
+        return "not the next file number";
+    }
+    bool is_named =
+        s->in_steps ? s->totals.entries >= s->members_count : s->totals.entries == s->members_count;
+    if (s->members_count == 0 || !is_named || s->totals.entries > FILE_LINES_MAX) {
+        return "a file has at least one entry, and one entry for each member";
+    }
+    if (s->size_bytes == 0 || s->totals.batches == 0 || s->totals.lines == 0 ||
+        s->creation_minute >= 24 * 60) {
+        return "no file has such a size, batches, lines or creation time";
+    }
+    if (s->creation_day.n < day_of(EFFECTIVE_YEAR_MIN, 1, 1).n ||
+        s->creation_day.n > day_of(EFFECTIVE_YEAR_MAX, 12, 31).n) {
+        return "creation day not in 2000 to 2099";
+    }
+    if (!is_file_name(s->name)) {
+        return "file name empty, hidden or not plain characters";
+    }
+    return NULL;
+}
+
+/* A durable counter that wraps only where a file would not fit. */
+static const char *judge_trace(const struct apply *a, const struct command_seal *s, uint32_t floor)
+{
+    if (s->trace_last != 0) { /* Its members say them: judge_member(). */
+        return a->command->level >= LEVEL_KEPT_TRACES ? NULL : "no trace numbers are kept under this level";
+    }
+    uint32_t next = a->counters.next_trace > floor ? a->counters.next_trace : floor;
+    uint64_t room = (uint64_t)TRACE_SEQUENCE_MAX - next + 1;
+    uint64_t wanted = (uint64_t)s->totals.entries + s->offsets_count;
+    uint32_t start = wanted <= room ? next : floor;
+    if (s->trace_start != start) {
+        return "trace numbers do not start where the last file ended";
+    }
+    return NULL;
+}
+
+/* No file is dated before its window's close or before the shard's last file,
+ * whatever the clock of a new leader says. */
+static enum sg_err judge_time(const struct apply *a, struct seal_work *s)
+{
+    int64_t not_before_ms = 0;
+    enum sg_err err = state_sealing_not_before(a->rows, &s->window, &not_before_ms);
+    if (err == SG_OK && a->command->level >= LEVEL_WRITTEN &&
+        (a->command->time_ms < not_before_ms || s->seal->creation_day.n < s->window.processing_day.n)) {
+        s->conflict = "it is dated before its window's close or before the last file";
+    }
+    return err;
+}
+
+static const char *judge_window(const struct command_seal *s, const struct window_row *w)
+{
+    if (w->state != WINDOW_CLOSED) {
+        return "its window is not being sealed";
+    }
+    if (s->settings_version != w->settings_version) {
+        return "not the settings of its window";
+    }
+    return NULL;
+}
+
+static int u64_cmp(const void *a, const void *b)
+{
+    uint64_t x = *(const uint64_t *)a;
+    uint64_t y = *(const uint64_t *)b;
+    return x < y ? -1 : x > y ? 1 : 0;
+}
+
+static bool has_duplicates(const struct apply *a, const struct command_seal *s)
+{
+    uint64_t *sorted = arena_array(a->arena, s->members_count, sizeof(*sorted));
+    for (size_t i = 0; i < s->members_count; i++) {
+        sorted[i] = s->members[i];
+    }
+    qsort(sorted, s->members_count, sizeof(*sorted), u64_cmp);
+    for (size_t i = 1; i < s->members_count; i++) {
+        if (sorted[i] == sorted[i - 1]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum sg_err judge_keys(struct apply *a, struct seal_work *s)
+{
+    bool found = false;
+    enum sg_err err = store_has(a->rows, key_text(TABLE_FILE_NAMES, s->seal->name), &found);
+    if (err == SG_OK) {
+        err = store_get_modifiers(a->rows, s->seal->creation_day, &s->modifiers);
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    uint64_t bit = modifier_bit(s->seal->modifier);
+    if (found) {
+        s->conflict = "a file of this name exists already";
+    } else if (bit == 0 || (s->modifiers & bit) != 0) {
+        s->conflict = "file ID modifier not A-Z or 0-9, or used already on this creation day";
+    } else if (!s->seal->in_steps && has_duplicates(a, s->seal)) { /* Else judge_member() sees to it. */
+        s->conflict = "a transfer is in it twice";
+    }
+    return SG_OK;
+}
+
+static void add_member(struct file_totals *sum, const struct transfer *t)
+{
+    struct cents *side = t->side == SIDE_DEBIT ? &sum->debit : &sum->credit;
+    enum sg_err err = cents_add(*side, t->amount, side);
+    CHECK(err == SG_OK); /* At most FILE_LINES_MAX amounts of ten digits. */
+    sum->entries++;
+    sum->addenda += (uint32_t)t->addenda_count;
+    sum->hash = (sum->hash + t->rdfi.n / 10) % ENTRY_HASH_MODULUS;
+}
+
+/* Would it have gone the same day, had the file been sealed before the deadline? */
+static bool is_same_day_late(const struct seal_work *s, const struct member *m)
+{
+    const struct processing in_time = {.day = s->seal->creation_day};
+    struct effective e;
+    return s->seal->same_day_over && effective_entry_date(&s->settings, &m->transfer, in_time, &e) &&
+           e.same_day;
+}
+
+/* What these members must have in common with those before them, or with the first one. */
+static enum sg_err take_lot(struct apply *a, struct seal_work *s, size_t from)
+{
+    uint64_t seq = s->before != 0 ? s->before : s->members[from - s->first];
+    struct transfer_row row;
+    struct transfer t;
+    const struct stream_settings *stream = stream_find(&s->settings.shard, s->settings.stream);
+    s->settings.traces = s->seal->trace_last != 0 ? FILE_TRACES_KEPT : FILE_TRACES_NEXT;
+    if (s->seal->trace_last == 0 && (stream == NULL || !stream->apart)) {
+        return SG_OK;
+    }
+    enum sg_err err = store_get_transfer(a->rows, seq, a->arena, &row);
+    err = err == SG_OK ? store_content(a->rows, &row, a->arena, &t) : err;
+    s->settings.lot = err == SG_OK ? stream_lot(&s->settings, &t) : SPAN_NONE;
+    return err == SG_NOTFOUND ? SG_OK : err; /* judge_member() says what is wrong with it. */
+}
+
+/* I-6: a transfer that is pending, of this window, and in no other file. */
+static enum sg_err find_member(struct apply *a, struct seal_work *s, uint64_t seq, struct arena *scratch,
+                               struct member *out)
+{
+    struct transfer_row row;
+    bool is_member = false;
+    enum sg_err err = store_get_transfer(a->rows, seq, scratch, &row);
+    if (err == SG_NOTFOUND) {
+        s->conflict = "a member was never accepted";
+        return SG_OK;
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    if (row.state != TRANSFER_PENDING) {
+        s->conflict = "a member is not pending";
+        return SG_OK;
+    }
+    struct processing p = member_processing(&s->window, s->seal, s->level);
+    err = member_judge(a->rows, &s->window, &s->settings, &p, &row, scratch, out, &is_member);
+    if (err == SG_OK && !is_member) {
+        s->conflict = "a member does not belong to the window";
+    }
+    return err;
+}
+
+/* The file's order is strict. So where each member stands behind the one before it none is there twice, and
+ * nobody has to look at all of them at once. */
+static bool is_behind(const struct seal_work *s, const struct member *m, const struct member *last)
+{
+    const struct ach_entry entries[] = {
+        {.transfer = &last->transfer,
+         .seq = last->seq,
+         .effective = last->effective,
+         .same_day = last->same_day},
+        {.transfer = &m->transfer, .seq = m->seq, .effective = m->effective, .same_day = m->same_day}};
+    return ach_is_behind(&s->settings, &entries[1], &entries[0]);
+}
+
+/* last: the member before this one; of seq 0: there is none, or it does not matter. */
+static enum sg_err judge_member(struct apply *a, struct seal_work *s, size_t i, struct arena *scratch,
+                                const struct member *last, struct member *m)
+{
+    enum sg_err err = find_member(a, s, s->members[i - s->first], scratch, m);
+    if (err == SG_OK && s->conflict == NULL && last->seq != 0 && !is_behind(s, m, last)) {
+        s->conflict = "its members are not in the file's order, or a transfer is in it twice";
+    }
+    if (err == SG_OK && s->conflict == NULL && s->seal->trace_last != 0 &&
+        ((i == 0 && m->transfer.trace_sequence != s->seal->trace_start) ||
+         (i + 1 == s->seal->totals.entries && m->transfer.trace_sequence != s->seal->trace_last))) {
+        s->conflict = "its trace numbers are not those that its members keep";
+    }
+    if (err != SG_OK || s->conflict != NULL) {
+        return err;
+    }
+    if (s->effective != NULL) {
+        s->effective[i] = m->effective;
+    }
+    s->same_day_late_count += is_same_day_late(s, m) ? 1 : 0;
+    add_member(&s->sum, &m->transfer);
+    /* What a half-made file has stays there, whatever becomes of the payment that it is about (cancel.c). */
+    return s->seal->in_steps && transfer_original(&m->transfer).n > 0 ? seal_mark(a, s, m->seq) : SG_OK;
+}
+
+enum sg_err seal_judge_members(struct apply *a, struct seal_work *s, size_t from, size_t upto)
+{
+    struct arena scratch[2] = {ARENA_INIT, ARENA_INIT}; /* Of a member, and of the one before it. */
+    struct member members[2] = {{.seq = 0}, {.seq = 0}};
+    enum sg_err err = take_lot(a, s, from);
+    if (err == SG_OK && s->before != 0) {
+        err = find_member(a, s, s->before, &scratch[1], &members[1]);
+    }
+    for (size_t i = from; err == SG_OK && s->conflict == NULL && i < upto; i++) {
+        size_t at = (i - from) % 2;
+        arena_reset(&scratch[at]);
+        members[1 - at].seq = s->seal->in_steps || s->seal->trace_last != 0 ? members[1 - at].seq : 0;
+        err = judge_member(a, s, i, &scratch[at], &members[1 - at], &members[at]);
+    }
+    arena_release(&scratch[0]);
+    arena_release(&scratch[1]);
+    return err;
+}
+
+/* I-9: cents in, cents out. */
+const char *seal_judge_totals(const struct seal_work *s)
+{
+    const struct file_totals *t = &s->seal->totals;
+    bool equal = t->entries == s->sum.entries && t->addenda == s->sum.addenda &&
+                 t->debit.n == s->sum.debit.n && t->credit.n == s->sum.credit.n && t->hash == s->sum.hash;
+    return equal ? NULL : "its totals are not the sums over its members";
+}
+
+/* An offset balances a batch that moves money. */
+static const char *judge_offsets(const struct seal_work *s)
+{
+    const struct command_seal *f = s->seal;
+    bool is_balanced = s->settings.shard.balanced && f->totals.debit.n + f->totals.credit.n > 0;
+    bool fits = is_balanced ? f->offsets_count >= 1 && f->offsets_count <= f->totals.batches
+                            : f->offsets_count == 0 && f->offsets_hash == 0;
+    return fits ? NULL : "it has not the offset entries that its settings ask for";
+}
+
+static enum sg_err judge(struct apply *a, struct seal_work *s)
+{
+    s->conflict = judge_window(s->seal, &s->window);
+    if (s->conflict == NULL) {
+        s->conflict = judge_numbers(a, s->seal);
+    }
+    if (s->conflict != NULL) {
+        return SG_OK;
+    }
+    enum sg_err err = judge_keys(a, s);
+    if (err == SG_OK && s->conflict == NULL) {
+        err = judge_time(a, s);
+    }
+    if (err == SG_OK && s->conflict == NULL) {
+        err = store_get_window_settings(a->rows, &s->window, s->level, a->arena, &s->settings);
+    }
+    if (err == SG_OK && s->conflict == NULL && !stream_take(&s->settings, s->seal->stream)) {
+        s->conflict = "not of a stream of its window's settings";
+    }
+    if (err == SG_OK && s->conflict == NULL) {
+        s->conflict = judge_trace(a, s->seal, member_trace_floor(&s->settings.shard));
+        s->conflict = s->conflict != NULL ? s->conflict : judge_offsets(s);
+    }
+    if (err == SG_OK && s->conflict == NULL) {
+        err = partner_judge(a, &s->settings, s->seal, &s->conflict);
+    }
+    if (err == SG_OK && s->conflict == NULL && !s->seal->in_steps) {
+        s->effective = arena_array(a->arena, s->seal->members_count, sizeof(*s->effective));
+        s->members = s->seal->members;
+        err = seal_judge_members(a, s, 0, s->seal->members_count);
+    }
+    if (err == SG_OK && s->conflict == NULL && !s->seal->in_steps) {
+        s->conflict = seal_judge_totals(s);
+    }
+    return err;
+}
+
+/* As it was judged; settings, window and dates are the same. */
+static struct day effective_of(const struct seal_work *s, size_t i, const struct transfer *t)
+{
+    struct effective e;
+    if (s->effective != NULL) {
+        return s->effective[i];
+    }
+    CHECK(effective_entry_date(&s->settings, t, member_processing(&s->window, s->seal, s->level), &e));
+    return e.day;
+}
+
+static enum sg_err seal_member(struct apply *a, const struct seal_work *s, size_t i, struct arena *scratch,
+                               struct rates_count *rates)
+{
+    struct transfer_row row;
+    struct transfer t;
+    uint64_t seq = s->members[i - s->first];
+    struct state_key key = key_number(TABLE_TRANSFERS, seq);
+    enum sg_err err = store_must(a->rows, &key, store_get_transfer(a->rows, seq, scratch, &row));
+    if (err != SG_OK) {
+        return err;
+    }
+    err = store_member_content(a->rows, &row, scratch, &t);
+    if (err != SG_OK) {
+        return err;
+    }
+    if (t.after_prenote.n > 0) {
+        struct transfer_row prenote;
+        err = reversal_original(a->rows, &t, scratch, &prenote);
+        err = err == SG_OK ? requeue_row_at(a->rows, s->index, scratch, &prenote) : err;
+        if (err != SG_OK) {
+            return err;
+        }
+        (void)reversal_is_due(&s->settings, &prenote, &t); /* Dates t as when it was judged. */
+    }
+    waiting_take(a, row.stream, t.side, t.amount);
+    row.stream = s->seal->stream; /* Its own may be gone. */
+    row.file = s->seal->file;
+    row.trace =
+        FAULT_BUG("kept-trace-by-place") ? s->seal->trace_start + (uint32_t)i : member_trace(s->seal, i, &t);
+    row.effective = effective_of(s, i, &t);
+    transfer_move(&row, TRANSFER_SEALED);
+    counters_move(&a->counters, TRANSFER_PENDING, TRANSFER_SEALED, t.side, t.amount);
+    rates_sent(a, rates, &t);
+    err = store_move_transfer(a->rows, &row, TRANSFER_PENDING, &a->scratch);
+    return err == SG_OK ? requeue_link(a, &row, row.file) : err;
+}
+
+enum sg_err seal_take_members(struct apply *a, const struct seal_work *s, size_t from, size_t upto)
+{
+    struct arena scratch = ARENA_INIT;
+    struct rates_count rates = {.first = NULL};
+    enum sg_err err = SG_OK;
+    for (size_t i = from; err == SG_OK && i < upto; i++) {
+        err = seal_member(a, s, i, &scratch, &rates);
+        arena_reset(&scratch);
+    }
+    arena_release(&scratch);
+    return err == SG_OK && s->level >= LEVEL_RATES ? rates_sent_end(a, &rates, s->seal) : err;
+}
+
+static enum sg_err store_file(struct apply *a, const struct seal_work *s)
+{
+    const struct stream_settings *stream = stream_find(&s->settings.shard, s->settings.stream);
+    bool stays = stream != NULL && stream->stays;
+    bool is_held = s->window.hold && !stays;
+    struct file_row file = {
+        .seal = *s->seal,
+        .seal_index = s->index,
+        .sealed_ms = s->time_ms,
+        .level = s->level > LEVEL_MIN ? s->level : 0,
+        .state = is_held ? FILE_HOLD : FILE_SEALED,
+        .stays = stays,
+        .reason = !is_held                                   ? SPAN_NONE
+                  : s->window.late || s->level < LEVEL_HOLDS ? span_str(FILE_HELD_WITH_WINDOW)
+                                                             : span_str(FILE_HELD_BY_PERSON),
+        .confirm_with = s->settings.endpoint.confirm_with,
+        .confirm_within_ms = s->settings.endpoint.confirm_within_ms,
+    };
+    uint8_t number[8];
+    be64_put(number, file.seal.file);
+    file.seal.members = NULL;
+    file.seal.members_count = 0;
+    file.seal.in_steps = false;
+    enum sg_err err = partner_make(a, &s->settings, &file);
+    if (err == SG_OK) {
+        err = store_put_file(a->rows, &file);
+    }
+    if (err == SG_OK) {
+        err =
+            store_mark(a->rows, key_text(TABLE_FILE_NAMES, file.seal.name), span_of(number, sizeof(number)));
+    }
+    if (err == SG_OK && !stays) {
+        err = store_mark(a->rows, key_number(TABLE_FILE_WORK, file.seal.file), SPAN_NONE);
+    }
+    if (err == SG_OK) {
+        err = store_put_modifiers(a->rows, file.seal.creation_day,
+                                  s->modifiers | modifier_bit(file.seal.modifier));
+    }
+    return err;
+}
+
+static enum sg_err count_in_window(struct apply *a, struct seal_work *s)
+{
+    struct window_row *w = &s->window;
+    if (w->files_count == 0) {
+        w->first_file = s->seal->file;
+    }
+    w->files_count++;
+    w->entries += s->sum.entries;
+    enum sg_err err = cents_add(w->debit, s->sum.debit, &w->debit);
+    CHECK(err == SG_OK); /* Less than what the counters hold. */
+    err = cents_add(w->credit, s->sum.credit, &w->credit);
+    CHECK(err == SG_OK);
+    return store_put_window(a->rows, w);
+}
+
+static void advance_counters(struct apply *a, const struct command_seal *s)
+{
+    uint32_t next = s->trace_start + s->totals.entries + s->offsets_count;
+    if (s->trace_last == 0) {
+        a->counters.next_trace = next > TRACE_SEQUENCE_MAX ? 1 : next;
+    }
+    a->counters.next_file++;
+}
+
+enum sg_err seal_make_file(struct apply *a, struct seal_work *s)
+{
+    a->result.file = s->seal->file;
+    enum sg_err err = store_file(a, s);
+    if (err == SG_OK) {
+        err = count_in_window(a, s);
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    advance_counters(a, s->seal);
+    err =
+        apply_event(a, "file.sealed", s->seal->name,
+                    EVENT_FIELDS(event_number("file", s->seal->file),
+                                 event_text("window", apply_window_text(a, &s->window.id)),
+                                 event_span("by", s->seal->built_by), event_number("entries", s->sum.entries),
+                                 event_cents("debit", s->sum.debit), event_cents("credit", s->sum.credit)));
+    if (err != SG_OK || s->same_day_late_count == 0) {
+        return err;
+    }
+    char day[DAY_TEXT_SIZE];
+    return apply_event(a, "file.same_day_late", s->seal->name,
+                       EVENT_FIELDS(event_number("entries", s->same_day_late_count),
+                                    event_text("day", day_text(s->seal->creation_day, day))));
+}
+
+static enum sg_err seal_at_once(struct apply *a, struct seal_work *s)
+{
+    enum sg_err err = store_put_members(a->rows, s->seal->file, 0, s->seal->members, s->seal->members_count);
+    if (err == SG_OK) {
+        err = seal_take_members(a, s, 0, s->seal->members_count);
+    }
+    return err == SG_OK ? seal_make_file(a, s) : err;
+}
+
+enum sg_err apply_seal(struct apply *a)
+{
+    struct seal_work s = {.seal = &a->command->seal,
+                          .index = a->index,
+                          .time_ms = a->command->time_ms,
+                          .level = a->command->level};
+    enum sg_err err = store_get_window(a->rows, &s.seal->window, &s.window);
+    if (err == SG_NOTFOUND) {
+        return apply_refuse(a, SG_CONFLICT, "file refused: window %s was not closed",
+                            apply_window_text(a, &s.seal->window));
+    }
+    if (err == SG_OK) {
+        err = seal_judge_draft(a, &s);
+    }
+    if (err == SG_OK && s.conflict == NULL) {
+        err = judge(a, &s);
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    if (s.conflict != NULL) {
+        return apply_refuse(a, SG_CONFLICT, "file refused: %s", s.conflict);
+    }
+    return s.seal->in_steps ? seal_make_draft(a, &s) : seal_at_once(a, &s);
+}

@@ -1,0 +1,386 @@
+#include "shard/state/holds/hold.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/base/fault.h"
+#include "shard/state/rows/attempts.h"
+#include "shard/ach/rules/stream.h"
+#include "shard/state/families.h"
+#include "shard/state/holds/hold_part.h"
+#include "shard/state/holds/hold_streams.h"
+#include "shard/state/files/push.h"
+
+/* --- Rows ------------------------------------------------------------------------------- */
+
+static enum sg_err put(struct apply *a, const struct hold_row *row)
+{
+    struct state_key key = key_number(TABLE_HOLDS, row->index);
+    struct bytes value = BYTES_NONE;
+    hold_row_encode(row, &value);
+    enum sg_err err = rows_put(a->rows, key_span(&key), span_bytes(&value));
+    bytes_release(&value);
+    return err;
+}
+
+enum sg_err state_holds(struct rows *r, struct arena *a, struct hold_row **out, size_t *count)
+{
+    struct store_walk walk;
+    struct span value;
+    uint64_t index = 0;
+    enum sg_err err;
+    *out = arena_array(a, HOLDS_MAX, sizeof **out);
+    *count = 0;
+    store_walk(&walk, r, TABLE_HOLDS, 0);
+    while ((err = store_walk_next(&walk, &index, &value)) == SG_OK && *count < HOLDS_MAX) {
+        struct state_key key = key_number(TABLE_HOLDS, index);
+        struct hold_row *row = &(*out)[(*count)++];
+        err = store_decoded(r, &key, "hold row", hold_row_decode(arena_dup(a, value), a, row));
+        if (err != SG_OK) {
+            break;
+        }
+    }
+    store_walk_release(&walk);
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+bool hold_has_same_way(const struct hold_row *a, const struct hold_row *b)
+{
+    return a->file == b->file && a->streams_count == b->streams_count &&
+           (a->streams_count == 0 || span_eq(a->streams[0], b->streams[0]));
+}
+
+bool hold_has_met(const struct hold_row *h)
+{
+    return h->closed.name[0] != '\0';
+}
+
+/* Before there are any: none of anything. */
+static enum sg_err settings_now(struct apply *a, struct settings *out)
+{
+    enum sg_err err = state_settings(a->rows, a->command->level, a->arena, out);
+    if (err == SG_NOTFOUND) {
+        *out = (struct settings){.version = 0};
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+/* --- What it keeps ------------------------------------------------------------------------- */
+
+/* One that was missed is held by the shard's settings, and so until a person lets it go: the hold that it
+ * meets has no time of its own any more. One that waits on for what others have of its payments leaves a hold of
+ * this window behind, which ends with its own time. */
+enum sg_err hold_close(struct apply *a, struct window_row *w)
+{
+    struct hold_row *rows;
+    struct hold_row left = {.expires_ms = 0};
+    struct settings s;
+    size_t count;
+    bool is_missed = w->hold;
+    enum sg_err err = state_holds(a->rows, a->arena, &rows, &count);
+    err = err == SG_OK ? settings_now(a, &s) : err;
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        struct hold_row *h = &rows[i];
+        bool is_over = true;
+        bool is_its = !h->is_shard && !hold_has_met(h) &&
+                      (h->window[0] == '\0' ? hold_meets(a, &s, &w->id, h, &is_over)
+                                            : strcmp(h->window, w->id.name) == 0);
+        if (is_its && is_missed && is_over) {
+            err = store_unmark(a->rows, key_number(TABLE_HOLDS, h->index));
+        } else if (is_its) {
+            if (is_over) {
+                h->closed = w->id;
+            } else if (!is_missed && h->expires_ms > left.expires_ms) {
+                left = *h;
+            }
+            w->hold = true;
+            err = put(a, h);
+        }
+    }
+    if (err == SG_OK && left.expires_ms != 0 && count < HOLDS_MAX) {
+        left.index = a->index;
+        left.closed = w->id;
+        left.streams_count = 0;
+        err = put(a, &left);
+    }
+    return err;
+}
+
+enum sg_err hold_settings(struct apply *a, const struct settings *s)
+{
+    struct hold_row *rows;
+    struct settings before;
+    size_t count;
+    enum sg_err err = state_holds(a->rows, a->arena, &rows, &count);
+    err = err == SG_OK ? settings_now(a, &before) : err;
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        bool stays = rows[i].is_shard || hold_has_met(&rows[i]) ||
+                     (rows[i].window[0] == '\0' && rows[i].streams_count == 0);
+        for (size_t k = 0; !stays && k < s->shard.windows_count; k++) {
+            stays = span_is(s->shard.windows[k].name, rows[i].window);
+        }
+        if (!stays) {
+            hold_follow(a, &before, s, &rows[i]);
+            err = put(a, &rows[i]);
+        }
+    }
+    return err;
+}
+
+/* Its payments go with whichever window closes next, and so does the hold. */
+enum sg_err hold_missed(struct apply *a, const struct window_id *id)
+{
+    struct hold_row *rows;
+    struct settings s;
+    size_t count;
+    enum sg_err err = state_holds(a->rows, a->arena, &rows, &count);
+    err = err == SG_OK ? settings_now(a, &s) : err;
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        if (!rows[i].is_shard && !hold_has_met(&rows[i]) && strcmp(rows[i].window, id->name) == 0) {
+            hold_follow(a, &s, &s, &rows[i]);
+            err = put(a, &rows[i]);
+        }
+    }
+    return err;
+}
+
+enum sg_err hold_refuse_close(struct apply *a, const struct window_id *id, bool *refused)
+{
+    struct hold_row *rows;
+    size_t count;
+    const char *other = NULL;
+    bool is_held = false;
+    struct settings s;
+    enum sg_err err = state_holds(a->rows, a->arena, &rows, &count);
+    err = err == SG_OK ? settings_now(a, &s) : err;
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        if (!rows[i].is_shard && !hold_has_met(&rows[i])) {
+            bool is_its = rows[i].window[0] == '\0' || strcmp(rows[i].window, id->name) == 0;
+            is_held = is_held || is_its;
+            other = is_its || !hold_windows_meet(&s, rows[i].window, id->name) ? other : rows[i].window;
+        }
+    }
+    *refused = err == SG_OK && other != NULL && !is_held;
+    return !*refused ? err
+                     : apply_refuse(a, SG_CONFLICT,
+                                    "the files of window %s are to be held, and this close would send its "
+                                    "payments: close %s by its name, or release it first",
+                                    other, other);
+}
+
+/* The bank has the payments, and waits for their totals alone. */
+static enum sg_err is_awaited(struct rows *r, const struct file_row *f, bool *awaited)
+{
+    struct arena a = ARENA_INIT;
+    struct file_row payments = {.state = FILE_SEALED};
+    struct state_key key = key_number(TABLE_FILES, f->totals_of);
+    enum sg_err err =
+        f->totals_of == 0 ? SG_OK : store_must(r, &key, store_get_file(r, f->totals_of, &a, &payments));
+    *awaited = err == SG_OK && payments.state == FILE_UPLOADED;
+    arena_release(&a);
+    return err;
+}
+
+/* Would a hold keep it from the bank? hold.h says why that ends with its token. */
+static enum sg_err can_wait(struct rows *r, const struct file_row *f, bool *can)
+{
+    struct attempt_row attempt = {.pushed = false};
+    bool has_begun = f->state == FILE_STAGED;
+    bool is_last = false;
+    *can = false;
+    if ((f->state != FILE_SEALED && f->state != FILE_CLAIMED && !has_begun) || f->cancel_wanted) {
+        return SG_OK;
+    }
+    enum sg_err err = is_awaited(r, f, &is_last);
+    if (err == SG_OK && !is_last && has_begun) {
+        struct state_key key = key_attempt(f->seal.file, f->staged_attempt);
+        err = store_must(r, &key, attempt_get(r, f->seal.file, f->staged_attempt, &attempt));
+    }
+    *can = err == SG_OK && !is_last && (!has_begun || (push_is_once(&attempt) && !attempt.pushed));
+    return err;
+}
+
+enum sg_err state_file_is_held(struct rows *r, const struct file_row *f, bool *held)
+{
+    struct arena a = ARENA_INIT;
+    struct hold_row *holds;
+    size_t count = 0;
+    bool stands = false;
+    *held = false;
+    enum sg_err err = state_holds(r, &a, &holds, &count);
+    for (size_t i = 0; err == SG_OK && i < count && !FAULT_BUG("hold-overlooked"); i++) {
+        stands = stands || hold_is_about(&holds[i], f);
+    }
+    arena_release(&a);
+    return err == SG_OK && stands ? can_wait(r, f, held) : err;
+}
+
+enum sg_err hold_file_ended(struct apply *a, const struct file_row *f)
+{
+    struct hold_row *rows;
+    size_t count;
+    enum sg_err err = state_holds(a->rows, a->arena, &rows, &count);
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        if (rows[i].file == f->seal.file) {
+            err = store_unmark(a->rows, key_number(TABLE_HOLDS, rows[i].index));
+        }
+    }
+    return err;
+}
+
+enum sg_err hold_refuse(struct apply *a, const struct file_row *f, const char *what, bool *held)
+{
+    enum sg_err err = state_file_is_held(a->rows, f, held);
+    return err == SG_OK && *held
+               ? apply_refuse(a, SG_CONFLICT, "%s refused: a person holds the file, or its shard", what)
+               : err;
+}
+
+/* --- Holding ---------------------------------------------------------------------------------- */
+
+/* Are there such a window and such a stream, if they are named? */
+static enum sg_err judge_names(struct apply *a, const char *name, struct span stream, bool *good)
+{
+    struct settings s;
+    enum sg_err err = state_settings(a->rows, a->command->level, a->arena, &s);
+    *good = name[0] == '\0' && (stream.n == 0 || (err == SG_OK && stream_find(&s.shard, stream) != NULL));
+    for (size_t i = 0; err == SG_OK && i < s.shard.windows_count; i++) {
+        *good = *good || span_is(s.shard.windows[i].name, name);
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+/* A hold that could not keep the file would tell its person a lie. If not good, the command is refused. */
+static enum sg_err judge_file(struct apply *a, uint64_t number, struct file_row *f, bool *good)
+{
+    *good = false;
+    enum sg_err err = store_get_file(a->rows, number, a->arena, f);
+    if (err != SG_OK) {
+        return err == SG_NOTFOUND ? apply_refuse(a, SG_NOTFOUND, "there is no file %" PRIu64, number) : err;
+    }
+    if (f->totals_of != 0) {
+        return apply_refuse(a, SG_INVALID,
+                            "it tells the totals of file %" PRIu64 " and waits with that: hold that one",
+                            f->totals_of);
+    }
+    if (f->stays) {
+        return apply_refuse(a, SG_CONFLICT, "its stream has upload: never, so it stays here as it is");
+    }
+    err = can_wait(a->rows, f, good);
+    *good = *good || file_is_held_with_window(f);
+    if (err != SG_OK || *good) {
+        return err;
+    }
+    if (f->state == FILE_STAGED && !f->cancel_wanted) {
+        return apply_refuse(a, SG_CONFLICT,
+                            "too late: its copy at the bank may be delivered at any moment; 'shardgate files "
+                            "cancel' tries to take that back");
+    }
+    return apply_refuse(a, SG_CONFLICT, "too late: it is %s",
+                        f->cancel_wanted        ? "being cancelled"
+                        : f->state == FILE_HOLD ? "on hold, and the bank may have it"
+                                                : file_state_name(f->state));
+}
+
+/* One for the same that stands already makes room, and with it go its reason and its time. Unless that is longer: to
+ * end it sooner is a release, and may need a second person. */
+static enum sg_err make_room(struct apply *a, const struct hold_row *h, bool *has_room)
+{
+    char until[TIME_TEXT_SIZE];
+    struct hold_row *rows;
+    size_t count;
+    size_t same = 0;
+    size_t of_files = 0;
+    enum sg_err err = state_holds(a->rows, a->arena, &rows, &count);
+    *has_room = false;
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        of_files += rows[i].file != 0 ? 1 : 0;
+        if (rows[i].is_shard != h->is_shard || hold_has_met(&rows[i]) ||
+            strcmp(rows[i].window, h->window) != 0 || !hold_has_same_way(&rows[i], h)) {
+            continue;
+        }
+        if (rows[i].expires_ms > h->expires_ms) {
+            return apply_refuse(a, SG_CONFLICT, "it is held for longer already, until %s: release that first",
+                                time_text(rows[i].expires_ms, until));
+        }
+        rows[same++] = rows[i];
+    }
+    if (err == SG_OK && same == 0 && h->file != 0 && of_files >= FILE_HOLDS_MAX) {
+        return apply_refuse(a, SG_BUSY, "%d files are held already: release some, or hold the shard",
+                            FILE_HOLDS_MAX);
+    }
+    if (err == SG_OK && same == 0 && count >= HOLDS_MAX) {
+        return apply_refuse(a, SG_BUSY, "%d holds stand already: release some", HOLDS_MAX);
+    }
+    for (size_t i = 0; err == SG_OK && i < same; i++) {
+        err = store_unmark(a->rows, key_number(TABLE_HOLDS, rows[i].index));
+    }
+    *has_room = err == SG_OK;
+    return err;
+}
+
+const char *hold_subject(struct apply *a, const struct hold_row *h)
+{
+    char aba[ABA_TEXT_SIZE];
+    (void)aba_text((struct aba){(uint32_t)a->rows->group}, aba);
+    return h->streams_count == 0
+               ? arena_printf(a->arena, "%s", aba)
+               : arena_printf(a->arena, "%s stream " SPAN_FMT, aba, SPAN_ARG(h->streams[0]));
+}
+
+enum sg_err hold_tell(struct apply *a, const struct hold_row *h, const char *subject)
+{
+    char until[TIME_TEXT_SIZE];
+    const struct event_field fields[] = {event_text("until", time_text(h->expires_ms, until)),
+                                         event_span("reason", h->reason), event_span("by", h->by)};
+    return h->file != 0  ? apply_event(a, "file.held", span_str(subject), fields, 3)
+           : h->is_shard ? apply_event(a, "shard.held", span_str(subject), fields, 3)
+                         : apply_event(a, "window.held", span_str(subject), fields, 3);
+}
+
+enum sg_err apply_suspend(struct apply *a)
+{
+    const struct command *c = a->command;
+    bool good = false;
+    struct file_row f = {.state = FILE_SEALED};
+    struct hold_row h = {.file = c->suspend.shard ? c->suspend.file : 0,
+                         .index = a->index,
+                         .is_shard = c->suspend.shard,
+                         .closed.day = DAY_NONE,
+                         .by = apply_text(a, c->by, CALLER_SIZE - 1),
+                         .reason = apply_text(a, c->suspend.reason, REASON_SIZE_MAX),
+                         .made_ms = c->time_ms,
+                         .expires_ms = c->time_ms + c->suspend.for_ms};
+    struct span stream = h.is_shard && h.file == 0 ? c->suspend.stream : SPAN_NONE;
+    if (!h.is_shard) { /* A shard's is of no window, whatever was asked for beside it. */
+        memcpy(h.window, c->suspend.window, sizeof h.window);
+    }
+    h.streams = &stream;
+    h.streams_count = stream.n > 0 ? 1 : 0;
+    if (h.reason.n == 0) {
+        return apply_refuse(a, SG_INVALID, "say why: it stands in the status as long as the hold does");
+    }
+    enum sg_err err = judge_names(a, h.window, stream, &good);
+    if (err == SG_OK && !good) {
+        return h.is_shard
+                   ? apply_refuse(a, SG_NOTFOUND, "the shard has no stream " SPAN_FMT, SPAN_ARG(stream))
+                   : apply_refuse(a, SG_NOTFOUND,
+                                  "the shard has no window %s: name one of its windows, or none for "
+                                  "whichever closes next",
+                                  h.window);
+    }
+    err = err == SG_OK && h.file != 0 ? judge_file(a, h.file, &f, &good) : err;
+    err = err == SG_OK && good ? make_room(a, &h, &good) : err;
+    if (err != SG_OK || !good) {
+        return err;
+    }
+    err = put(a, &h);
+    if (err != SG_OK) {
+        return err;
+    }
+    if (h.file != 0) {
+        return hold_tell(a, &h, arena_cstr(a->arena, f.seal.name));
+    }
+    return hold_tell(a, &h, h.is_shard ? hold_subject(a, &h) : h.window[0] == '\0' ? "the next" : h.window);
+}

@@ -1,0 +1,423 @@
+#include "shard/state/inbound/inbound.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "proto/base/fault.h"
+#include "shard/state/families.h"
+
+CHECK_STATIC(INBOUND_PIECE_BYTES < ENTRY_SIZE_MAX_BYTES / 2, "a piece is one entry");
+CHECK_STATIC(INBOUND_SIZE_MAX_BYTES <= INBOUND_KEPT_MAX_BYTES / 2, "the largest file finds room");
+
+/* --- Rows ------------------------------------------------------------------------------------ */
+
+static enum sg_err put(struct apply *a, const struct inbound_row *f)
+{
+    a->has_effect = true;
+    return store_put_inbound(a->rows, f);
+}
+
+static enum sg_err mark_number(struct apply *a, struct state_key key, uint64_t number)
+{
+    uint8_t value[8];
+    be64_put(value, number);
+    return store_mark(a->rows, key, span_of(value, sizeof value));
+}
+
+/* The number that an index has. SG_NOTFOUND. */
+static enum sg_err get_number(struct rows *r, struct state_key key, uint64_t *number)
+{
+    struct span value;
+    enum sg_err err = rows_get(r, key_span(&key), &value);
+    if (err == SG_OK && value.n != 8) {
+        return store_corrupt(r, &key, "not the number of an inbound file");
+    }
+    *number = err == SG_OK ? be64_get(value.p) : 0;
+    return err;
+}
+
+enum sg_err state_inbound_named(struct rows *r, struct span dir, struct span name, struct arena *a,
+                                struct inbound_row *out)
+{
+    struct state_key key = key_inbound_name(dir, name);
+    uint64_t number = 0;
+    enum sg_err err = get_number(r, key, &number);
+    return err == SG_OK ? store_must(r, &key, state_inbound(r, number, a, out)) : err;
+}
+
+/* The file that came with these bytes before, be it that its row went long ago. SG_NOTFOUND: none did. */
+static enum sg_err get_same(struct apply *a, const struct sha256 *sha256, uint64_t *number)
+{
+    *number = 0;
+    return FAULT_BUG("inbound-twice") ? SG_NOTFOUND
+                                      : get_number(a->rows, key_inbound_content(sha256), number);
+}
+
+static bool is_equal(const struct sha256 *a, const struct sha256 *b)
+{
+    return memcmp(a, b, sizeof *a) == 0;
+}
+
+/* --- Its end ------------------------------------------------------------------------------------ */
+
+/* One that ends with the command that began it was never work. */
+static enum sg_err end(struct apply *a, struct inbound_row *f, enum inbound_state state)
+{
+    bool was_work = f->index != a->index;
+    f->state = state;
+    f->ended_ms = a->command->time_ms > 0 ? a->command->time_ms : 1;
+    enum sg_err err = put(a, f);
+    return err == SG_OK && was_work ? store_unmark(a->rows, key_number(TABLE_INBOUND_WORK, f->number)) : err;
+}
+
+/* Its pieces, which are not those of a whole file or there twice, go by and by. */
+static enum sg_err end_without_bytes(struct apply *a, struct inbound_row *f, enum inbound_state state)
+{
+    enum sg_err err = end(a, f, state);
+    return err == SG_OK && f->kept_bytes > 0
+               ? store_mark(a->rows, key_number(TABLE_INBOUND_DROPS, f->number), SPAN_NONE)
+               : err;
+}
+
+static enum sg_err alert(struct apply *a, const struct inbound_row *f, const char *text)
+{
+    return apply_event(a, "alert", f->name, EVENT_FIELDS(event_text("reason", text)));
+}
+
+static enum sg_err tell_failed(struct apply *a, const struct inbound_row *f)
+{
+    enum sg_err err =
+        apply_event(a, "inbound.failed", f->name,
+                    EVENT_FIELDS(event_number("number", f->number), event_span("reason", f->reason)));
+    const char *text = arena_printf(a->arena, "inbound file %" PRIu64 " can't be taken: " SPAN_FMT, f->number,
+                                    SPAN_ARG(f->reason));
+    return err == SG_OK ? alert(a, f, text) : err;
+}
+
+/* --- BEGIN ---------------------------------------------------------------------------------------- */
+
+/* A row of its own, the next one. f has what is known of it. */
+static enum sg_err create(struct apply *a, struct inbound_row *f)
+{
+    const struct command *c = a->command;
+    f->number = ++a->counters.inbound_count;
+    f->index = a->index;
+    f->begun_ms = c->time_ms;
+    f->dir = c->inbound.dir;
+    f->name = c->inbound.name;
+    f->kind = c->inbound.kind;
+    f->size_bytes = c->inbound.size_bytes;
+    f->changed_ms = c->inbound.changed_ms;
+    f->sha256 = c->inbound.sha256;
+    f->is_packed = c->inbound.is_packed;
+    f->by = c->by;
+    a->result.file = f->number;
+    return mark_number(a, key_inbound_name(f->dir, f->name), f->number);
+}
+
+static enum sg_err tell_same(struct apply *a, const struct inbound_row *f)
+{
+    return apply_event(a, "inbound.same", f->name,
+                       EVENT_FIELDS(event_number("number", f->number), event_number("same_as", f->same_as)));
+}
+
+/* The bank touched it: so that it is not read again each time. */
+static enum sg_err go_on(struct apply *a, struct inbound_row *old)
+{
+    a->result.file = old->number;
+    if (old->changed_ms == a->command->inbound.changed_ms) {
+        return apply_same(a, "it is inbound file %" PRIu64, old->number);
+    }
+    old->changed_ms = a->command->inbound.changed_ms;
+    return put(a, old);
+}
+
+/* What stood under this name before: one that was half fetched counts no more, and one that was applied is
+ * another file, of which people hear. */
+static enum sg_err leave_behind(struct apply *a, struct inbound_row *old)
+{
+    if (old->state == INBOUND_FETCHING) {
+        old->reason = span_str("the bank changed it before all of it was fetched");
+        return end_without_bytes(a, old, INBOUND_FAILED);
+    }
+    if (old->removed_ms != 0 || old->state == INBOUND_FAILED || old->dir.n == 0) {
+        return SG_OK;
+    }
+    enum sg_err err = apply_event(a, "inbound.changed", old->name,
+                                  EVENT_FIELDS(event_number("number", a->counters.inbound_count + 1),
+                                               event_number("before", old->number)));
+    return err == SG_OK ? alert(a, old,
+                                "the bank has written other bytes under this name, and both files count: "
+                                "ask the bank if it means both")
+                        : err;
+}
+
+static enum sg_err begin(struct apply *a)
+{
+    const struct command *c = a->command;
+    struct inbound_row old = {.number = 0};
+    uint64_t first = 0;
+    if (c->inbound.name.n == 0 || c->inbound.size_bytes == 0 ||
+        c->inbound.size_bytes > INBOUND_SIZE_MAX_BYTES) {
+        return apply_refuse(a, SG_INVALID, "an inbound file has a name, and 1 to %u bytes",
+                            INBOUND_SIZE_MAX_BYTES);
+    }
+    enum sg_err err = state_inbound_named(a->rows, c->inbound.dir, c->inbound.name, a->arena, &old);
+    if (err == SG_OK && old.removed_ms == 0 && old.state != INBOUND_FAILED &&
+        is_equal(&old.sha256, &c->inbound.sha256)) {
+        return go_on(a, &old);
+    }
+    if (err == SG_OK || err == SG_NOTFOUND) {
+        err = get_same(a, &c->inbound.sha256, &first);
+    }
+    if (err != SG_OK && err != SG_NOTFOUND) {
+        return err;
+    }
+    bool is_same = err == SG_OK;
+    if (!is_same && a->counters.inbound_bytes + c->inbound.size_bytes > INBOUND_KEPT_MAX_BYTES) {
+        return apply_refuse(a, SG_BUSY,
+                            "inbound files of this routing number take %" PRIu64
+                            " MiB, and none of them that ended can go",
+                            a->counters.inbound_bytes >> 20);
+    }
+    struct inbound_row f = {.state = INBOUND_FETCHING, .same_as = first};
+    err = old.number != 0 ? leave_behind(a, &old) : SG_OK;
+    err = err == SG_OK ? create(a, &f) : err;
+    if (err == SG_OK && !is_same) {
+        err = store_mark(a->rows, key_number(TABLE_INBOUND_WORK, f.number), SPAN_NONE);
+        return err == SG_OK ? put(a, &f) : err;
+    }
+    err = err == SG_OK ? end(a, &f, INBOUND_SAME) : err;
+    return err == SG_OK ? tell_same(a, &f) : err;
+}
+
+/* --- PIECE, STORED --------------------------------------------------------------------------------- */
+
+/* Why this piece must not count, or NULL. */
+static const char *judge_piece(const struct apply *a, const struct inbound_row *f)
+{
+    const struct command *c = a->command;
+    uint32_t key = c->inbound.data.n >= 4 ? be32_get(c->inbound.data.p) : UINT32_MAX;
+    uint64_t left = f->size_bytes - f->stored_bytes;
+    uint64_t wanted = left < INBOUND_PIECE_BYTES ? left : INBOUND_PIECE_BYTES;
+    if (f->state != INBOUND_FETCHING || c->inbound.from != f->stored_bytes || left == 0 ||
+        !is_equal(&f->sha256, &c->inbound.sha256)) {
+        return "it is not the next piece of a file that is being fetched";
+    }
+    if (key < a->counters.key) {
+        return "a newer key is in use";
+    }
+    return c->inbound.data.n == wanted + (key == 0 ? 4 : CIPHER_OVERHEAD_BYTES)
+               ? NULL
+               : "a piece is as large as there is room for, and the last one the rest";
+}
+
+static enum sg_err piece(struct apply *a, struct inbound_row *f)
+{
+    const struct command *c = a->command;
+    const char *why = judge_piece(a, f);
+    if (is_equal(&f->sha256, &c->inbound.sha256) && c->inbound.from < f->stored_bytes) {
+        return apply_same(a, "it came before");
+    }
+    if (why != NULL) {
+        return apply_refuse(a, SG_CONFLICT, "piece refused: %s", why);
+    }
+    uint64_t left = f->size_bytes - f->stored_bytes;
+    uint64_t size = left < INBOUND_PIECE_BYTES ? left : INBOUND_PIECE_BYTES;
+    struct state_key key = key_inbound_piece(f->number, f->stored_bytes);
+    enum sg_err err = rows_put(a->rows, key_span(&key), c->inbound.data);
+    uint32_t number = be32_get(c->inbound.data.p);
+    if (err == SG_OK && (f->stored_bytes == 0 || number < f->key)) { /* The oldest counts. */
+        err = f->stored_bytes > 0 ? inbound_unkeyed(a, f) : SG_OK;
+        err = err == SG_OK ? inbound_keyed(a, f, number) : err;
+    }
+    f->stored_bytes += size;
+    f->kept_bytes += size;
+    a->counters.inbound_bytes += size;
+    return err == SG_OK ? put(a, f) : err;
+}
+
+/* From here on somebody may read it. One with the same bytes may have come in meanwhile, under another name. */
+static enum sg_err stored(struct apply *a, struct inbound_row *f)
+{
+    uint64_t first;
+    if (f->state != INBOUND_FETCHING || f->stored_bytes != f->size_bytes) {
+        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " is not one whose bytes have all come",
+                            f->number);
+    }
+    enum sg_err err = get_same(a, &f->sha256, &first);
+    if (err == SG_OK) {
+        f->same_as = first;
+        err = end_without_bytes(a, f, INBOUND_SAME);
+        return err == SG_OK ? tell_same(a, f) : err;
+    }
+    if (err != SG_OK && err != SG_NOTFOUND) {
+        return err;
+    }
+    f->state = INBOUND_STORED;
+    err = put(a, f);
+    err = err == SG_OK ? mark_number(a, key_inbound_content(&f->sha256), f->number) : err;
+    return err == SG_OK ? apply_event(a, "inbound.stored", f->name,
+                                      EVENT_FIELDS(event_number("number", f->number),
+                                                   event_number("size", f->size_bytes),
+                                                   event_span("dir", f->dir), event_span("by", f->by)))
+                        : err;
+}
+
+/* --- FAILED, REMOVED, RETRY --------------------------------------------------------------------------- */
+
+/* One that can't even be begun gets a row, so that people hear of it once, whoever leads. */
+static enum sg_err never_begun(struct apply *a)
+{
+    const struct command *c = a->command;
+    struct inbound_row old = {.number = 0};
+    struct inbound_row f = {.reason = apply_text(a, c->inbound.reason, REASON_SIZE_MAX)};
+    if (c->inbound.name.n == 0) {
+        return apply_refuse(a, SG_INVALID, "an inbound file has a name");
+    }
+    enum sg_err err = state_inbound_named(a->rows, c->inbound.dir, c->inbound.name, a->arena, &old);
+    if (err == SG_OK && old.state == INBOUND_FAILED && old.size_bytes == c->inbound.size_bytes &&
+        old.changed_ms == c->inbound.changed_ms) {
+        a->result.file = old.number;
+        return apply_same(a, "it is known that it can't be taken");
+    }
+    if (err != SG_OK && err != SG_NOTFOUND) {
+        return err;
+    }
+    err = old.number != 0 && old.state == INBOUND_FETCHING ? leave_behind(a, &old) : SG_OK;
+    err = err == SG_OK ? create(a, &f) : err;
+    err = err == SG_OK ? end(a, &f, INBOUND_FAILED) : err;
+    return err == SG_OK ? tell_failed(a, &f) : err;
+}
+
+static enum sg_err failed(struct apply *a, struct inbound_row *f)
+{
+    if (f->state != INBOUND_FETCHING) {
+        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " is not being fetched", f->number);
+    }
+    f->reason = apply_text(a, a->command->inbound.reason, REASON_SIZE_MAX);
+    enum sg_err err = end_without_bytes(a, f, INBOUND_FAILED);
+    return err == SG_OK ? tell_failed(a, f) : err;
+}
+
+static enum sg_err removed(struct apply *a, struct inbound_row *f)
+{
+    if (f->removed_ms != 0) {
+        return apply_same(a, "it is known that the bank's copy is gone");
+    }
+    f->removed_ms = a->command->time_ms > 0 ? a->command->time_ms : 1;
+    return put(a, f);
+}
+
+/* Whole, it is read on from where that ended; else the leader fetches it, however it looks. */
+static enum sg_err retry(struct apply *a, struct inbound_row *f)
+{
+    bool is_whole = f->size_bytes > 0 && f->kept_bytes == f->size_bytes;
+    bool is_dropped = false;
+    if (f->state != INBOUND_FAILED) {
+        return apply_refuse(a, SG_CONFLICT,
+                            "inbound file %" PRIu64 " is %s: only one that failed is tried again", f->number,
+                            inbound_state_name(f->state));
+    }
+    enum sg_err err = store_has(a->rows, key_number(TABLE_INBOUND_DROPS, f->number), &is_dropped);
+    if (err != SG_OK) {
+        return err;
+    }
+    is_whole = is_whole && !is_dropped;
+    if (!is_whole && (f->dir.n == 0 || f->size_bytes == 0)) {
+        return apply_refuse(a, SG_CONFLICT, "there are no bytes of it: %s",
+                            f->dir.n == 0 ? "bring the file again with 'inbound put'"
+                                          : "it is fetched by itself when the bank has written it");
+    }
+    f->by = a->command->by;
+    f->as_it_is = !is_whole;
+    if (is_whole) {
+        f->state = INBOUND_READING;
+        f->ended_ms = 0;
+        f->reason = SPAN_NONE;
+        err = store_mark(a->rows, key_number(TABLE_INBOUND_WORK, f->number), SPAN_NONE);
+    }
+    err = err == SG_OK ? put(a, f) : err;
+    return err == SG_OK
+               ? apply_event(a, "inbound.retried", f->name,
+                             EVENT_FIELDS(event_number("number", f->number), event_span("by", f->by)))
+               : err;
+}
+
+enum sg_err apply_inbound(struct apply *a)
+{
+    const struct command *c = a->command;
+    struct inbound_row f;
+    if (c->inbound.step == INBOUND_STEP_BEGIN) {
+        return begin(a);
+    }
+    if (c->inbound.step == INBOUND_STEP_FAILED && c->inbound.number == 0) {
+        return never_begun(a);
+    }
+    enum sg_err err = state_inbound(a->rows, c->inbound.number, a->arena, &f);
+    if (err == SG_NOTFOUND) {
+        return apply_refuse(a, SG_NOTFOUND, "there is no inbound file %" PRIu64, c->inbound.number);
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    a->result.file = f.number;
+    switch (c->inbound.step) {
+    case INBOUND_STEP_PIECE:
+        return piece(a, &f);
+    case INBOUND_STEP_STORED:
+        return stored(a, &f);
+    case INBOUND_STEP_FAILED:
+        return failed(a, &f);
+    case INBOUND_STEP_REMOVED:
+        return removed(a, &f);
+    case INBOUND_STEP_RETRY:
+        return retry(a, &f);
+    case INBOUND_STEP_BEGIN:
+    case INBOUND_STEPS:
+        break;
+    }
+    check_failed(__FILE__, __LINE__, "a decoded command has a step");
+}
+
+/* --- For those who understand them -------------------------------------------------------------------- */
+
+enum sg_err inbound_read_up_to(struct apply *a, struct inbound_row *f, const struct inbound_place *place,
+                               uint64_t items, uint64_t odd)
+{
+    CHECK(f->state == INBOUND_STORED || f->state == INBOUND_READING);
+    CHECK(place->offset >= f->read.offset);
+    CHECK(place->offset <= f->size_bytes);
+    f->state = INBOUND_READING;
+    f->read = *place;
+    f->items_count += items;
+    f->odd_count += odd;
+    return put(a, f);
+}
+
+enum sg_err inbound_done(struct apply *a, struct inbound_row *f, enum inbound_kind found)
+{
+    CHECK(f->state == INBOUND_STORED || f->state == INBOUND_READING);
+    f->found = found;
+    enum sg_err err = end(a, f, INBOUND_DONE);
+    if (err == SG_OK && f->incoming.count > 0) {
+        const struct event_field fields[] = {
+            event_number("number", f->number), event_number("entries", f->incoming.count),
+            event_cents("debit", f->incoming.debit), event_cents("credit", f->incoming.credit)};
+        err = apply_event(a, "inbound.incoming", f->name, fields, sizeof fields / sizeof fields[0]);
+    }
+    return err == SG_OK ? apply_event(a, "inbound.done", f->name,
+                                      EVENT_FIELDS(event_number("number", f->number),
+                                                   event_text("kind", inbound_kind_name(found)),
+                                                   event_number("items", f->items_count),
+                                                   event_number("odd", f->odd_count)))
+                        : err;
+}
+
+enum sg_err inbound_failed(struct apply *a, struct inbound_row *f, struct span why)
+{
+    CHECK(f->state == INBOUND_STORED || f->state == INBOUND_READING);
+    f->reason = apply_text(a, why, REASON_SIZE_MAX);
+    enum sg_err err = end(a, f, INBOUND_FAILED);
+    return err == SG_OK ? tell_failed(a, f) : err;
+}

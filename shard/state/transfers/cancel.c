@@ -1,0 +1,504 @@
+#include "proto/base/fault.h"
+#include "shard/ach/import/intake.h"
+#include "shard/ach/rules/validate.h"
+#include "shard/state/families.h"
+#include "shard/state/rows/counters.h"
+#include "shard/state/holds/hold.h"
+#include "shard/state/rows/life.h"
+#include "shard/state/files/member.h"
+#include "shard/state/transfers/receiver.h"
+#include "shard/state/files/seal.h"
+#include "shard/state/transfers/waiting.h"
+
+#define WHY_SIZE 256
+
+static enum sg_err refuse_sealed(struct apply *a, const struct transfer_row *row)
+{
+    struct file_row file;
+    struct draft_row draft;
+    struct state_key key = key_number(TABLE_FILES, row->file);
+    enum sg_err err = store_get_file(a->rows, row->file, a->arena, &file);
+    if (err == SG_NOTFOUND && store_get_draft(a->rows, a->arena, &draft) == SG_OK &&
+        draft.seal.file == row->file) {
+        file.seal.name = draft.seal.name;
+        err = SG_OK;
+    }
+    if (err == SG_NOTFOUND && row->file <= a->counters.removed_file) {
+        a->result.file = row->file;
+        return apply_refuse(a, SG_CONFLICT, "too late: it was in file %llu, which is being removed",
+                            (unsigned long long)row->file);
+    }
+    if (err != SG_OK) {
+        return store_must(a->rows, &key, err);
+    }
+    a->result.file = row->file;
+    return apply_refuse(a, SG_CONFLICT, "too late: in file " SPAN_FMT, SPAN_ARG(file.seal.name));
+}
+
+/* The closed window that has this transfer though its file is not made yet. */
+static enum sg_err find_window(struct apply *a, const struct transfer_row *row, struct window_row *window,
+                               bool *found)
+{
+    struct window_row *open = NULL;
+    size_t count = 0;
+    enum sg_err err = state_windows_open_work(a->rows, a->arena, &open, &count);
+    *found = false;
+    for (size_t i = 0; err == SG_OK && !*found && i < count; i++) {
+        struct settings settings;
+        struct member m;
+        err = store_get_window_settings(a->rows, &open[i], a->command->level, a->arena, &settings);
+        if (err == SG_OK) {
+            *window = open[i];
+            err = member_judge(a->rows, window, &settings, NULL, row, a->arena, &m, found);
+        }
+    }
+    return err;
+}
+
+/* When the payment's hold ends by itself; 0: never. The caller stores the row. */
+static enum sg_err set_end(struct apply *a, struct transfer_row *row, int64_t until_ms)
+{
+    enum sg_err err =
+        row->held_until_ms == 0 ? SG_OK : store_unmark(a->rows, key_held_until(row->held_until_ms, row->seq));
+    row->held_until_ms = until_ms;
+    return err != SG_OK || until_ms == 0 ? err
+                                         : store_mark(a->rows, key_held_until(until_ms, row->seq), SPAN_NONE);
+}
+
+/* One that is in no file goes from one state to the next; what else changes stands in row already. */
+static enum sg_err move(struct apply *a, struct transfer_row *row, enum transfer_state to)
+{
+    struct transfer t;
+    enum transfer_state from = row->state;
+    enum sg_err err = store_content(a->rows, row, a->arena, &t);
+    err = err == SG_OK && from == TRANSFER_HELD ? set_end(a, row, 0) : err;
+    if (err != SG_OK) {
+        return err;
+    }
+    transfer_move(row, to);
+    counters_move(&a->counters, from, to, t.side, t.amount);
+    if (from == TRANSFER_PENDING) {
+        waiting_take(a, row->stream, t.side, t.amount);
+    } else if (to == TRANSFER_PENDING) {
+        waiting_add(a, row->stream, t.side, t.amount);
+    }
+    return store_move_transfer(a->rows, row, from, &a->scratch);
+}
+
+static enum sg_err cancel_waiting(struct apply *a, struct transfer_row *row)
+{
+    struct span reason = apply_text(a, a->command->cancel.reason, REASON_SIZE_MAX);
+    row->cancelled_index = a->index;
+    enum sg_err err = move(a, row, TRANSFER_CANCELLED);
+    return err != SG_OK ? err
+                        : apply_event(a, "transfer.cancelled", a->command->cancel.id,
+                                      EVENT_FIELDS(event_span("reason", reason), apply_traced(a, row)));
+}
+
+/* What a closed window has goes, or is stopped with its file. SG_OK and taken: the command is refused. */
+static enum sg_err refuse_taken(struct apply *a, const struct transfer_row *row, bool *taken)
+{
+    struct window_row window;
+    enum sg_err err = find_window(a, row, &window, taken);
+    if (err == SG_OK && !*taken) {
+        err = seal_has_marked(a, row->seq, &window.id, taken);
+    }
+    return err != SG_OK || !*taken ? err
+                                   : apply_refuse(a, SG_CONFLICT, "too late: window %s is closed",
+                                                  apply_window_text(a, &window.id));
+}
+
+static enum sg_err judge_pending(struct apply *a, struct transfer_row *row)
+{
+    bool taken = false;
+    enum sg_err err = refuse_taken(a, row, &taken);
+    return err != SG_OK || taken ? err : cancel_waiting(a, row);
+}
+
+/* Nobody begins to take a file whose first payment is cancelled. So its id gets that answer before there is one. */
+static enum sg_err cancel_ahead(struct apply *a)
+{
+    const struct command *c = a->command;
+    const struct fold_row fold = {.index = a->index, .ahead_ms = c->time_ms > 0 ? c->time_ms : 1};
+    struct span reason = apply_text(a, c->cancel.reason, REASON_SIZE_MAX);
+    enum sg_err err = store_put_fold(a->rows, c->cancel.id, &fold);
+    return err == SG_OK ? apply_event(a, "transfer.cancelled", c->cancel.id,
+                                      EVENT_FIELDS(event_span("reason", reason)))
+                        : err;
+}
+
+static enum sg_err refuse_unknown(struct apply *a, struct span id)
+{
+    struct removed_transfer was;
+    const struct command *c = a->command;
+    bool is_wanted = c->kind == COMMAND_CANCEL || c->screen.verdict == SCREEN_REFUSE;
+    bool is_ahead = c->kind == COMMAND_CANCEL && c->cancel.ahead && c->level >= LEVEL_CANCEL_AHEAD;
+    enum sg_err err = state_transfer_removed(a->rows, id, &was);
+    if (err == SG_NOTFOUND && is_ahead && ach_intake_is_first(id)) {
+        return cancel_ahead(a);
+    }
+    if (err == SG_NOTFOUND) {
+        return apply_refuse(a, SG_NOTFOUND, "no transfer with this id was accepted for this routing number");
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    if (was.ahead_ms != 0) {
+        return is_wanted ? apply_same(a, "cancelled already, before it came")
+                         : apply_refuse(a, SG_CONFLICT, "too late: it was cancelled before it came");
+    }
+    if (was.state == TRANSFER_CANCELLED && is_wanted) {
+        return apply_same(a, "cancelled already, and removed after its retention");
+    }
+    if (was.state == TRANSFER_CANCELLED) {
+        return apply_refuse(a, SG_CONFLICT, "too late: it was cancelled, and removed after its retention");
+    }
+    a->result.file = was.file;
+    return apply_refuse(a, SG_CONFLICT, "too late: it was in file %llu, and removed after its retention",
+                        (unsigned long long)was.file);
+}
+
+/* A file of payments is known by its first one: it takes no more of them when that is cancelled, and goes on when that
+ * alone was refused. Who cancels the file means all of it. */
+static enum sg_err cancel_cancelled(struct apply *a, struct transfer_row *row)
+{
+    if (!row->refused || !ach_intake_is_payment(a->command->cancel.id)) {
+        return apply_same(a, "cancelled already, at log index %llu",
+                          (unsigned long long)row->cancelled_index);
+    }
+    struct span reason = apply_text(a, a->command->cancel.reason, REASON_SIZE_MAX);
+    row->refused = false;
+    row->held_why = SPAN_NONE;
+    enum sg_err err = store_put_transfer(a->rows, row, &a->scratch);
+    return err == SG_OK ? apply_event(a, "transfer.cancelled", a->command->cancel.id,
+                                      EVENT_FIELDS(event_span("reason", reason), apply_traced(a, row)))
+                        : err;
+}
+
+enum sg_err apply_cancel(struct apply *a)
+{
+    struct transfer_row row = {.seq = 0};
+    enum sg_err err = state_transfer_by_id(a->rows, a->command->cancel.id, a->arena, &row);
+    if (err == SG_NOTFOUND) {
+        return refuse_unknown(a, a->command->cancel.id);
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    switch (row.state) {
+    case TRANSFER_PENDING:
+        return judge_pending(a, &row);
+    case TRANSFER_HELD: /* It is in no window. */
+    case TRANSFER_QUARANTINED:
+        return cancel_waiting(a, &row);
+    case TRANSFER_SEALED:
+        return FAULT_BUG("cancel-in-file") ? judge_pending(a, &row) : refuse_sealed(a, &row);
+    case TRANSFER_CANCELLED:
+        return cancel_cancelled(a, &row);
+    case TRANSFER_STATES:
+        break;
+    }
+    check_failed(__FILE__, __LINE__, "a decoded row has a state");
+}
+
+/* --- Held, let go, refused ----------------------------------------------------------- */
+
+static enum sg_err tell_held(struct apply *a, const struct transfer_row *row, struct span id)
+{
+    char until[TIME_TEXT_SIZE];
+    return apply_event(
+        a, "transfer.held", id,
+        EVENT_FIELDS(event_span("reason", row->held_why),
+                     event_text("until", row->held_until_ms == 0 ? "" : time_text(row->held_until_ms, until)),
+                     event_span("by", a->command->by), apply_traced(a, row)));
+}
+
+static enum sg_err keep(struct apply *a, struct transfer_row *row, struct span id, struct span reason,
+                        int64_t until_ms)
+{
+    row->held_index = a->index;
+    row->held_why = reason;
+    enum sg_err err = set_end(a, row, until_ms);
+    err = err == SG_OK ? move(a, row, TRANSFER_HELD) : err;
+    return err == SG_OK ? tell_held(a, row, id) : err;
+}
+
+/* The end that a SCREEN asks for; 0: none. */
+static int64_t end_of(const struct command *c)
+{
+    return c->screen.for_ms == 0 ? 0 : c->time_ms + c->screen.for_ms;
+}
+
+static enum sg_err hold(struct apply *a, struct transfer_row *row, struct span reason)
+{
+    bool taken = false;
+    enum sg_err err = refuse_taken(a, row, &taken);
+    return err != SG_OK || taken ? err : keep(a, row, a->command->screen.id, reason, end_of(a->command));
+}
+
+/* A second hold can make the first one longer, and never shorter: to end a hold sooner is a release, which may need a second
+ * person. So what a rule, a limit or the screening holds never goes by the clock. A payment that waits for its screening
+ * becomes the person's: the screening's answer must not let it go. */
+static enum sg_err hold_again(struct apply *a, struct transfer_row *row, struct span reason)
+{
+    char until[TIME_TEXT_SIZE];
+    bool is_screened = transfer_is_screened(row);
+    int64_t until_ms = is_screened ? 0 : end_of(a->command);
+    if (is_screened) {
+        a->result.reason = span_str("it was being screened: held until a person decides");
+    } else if (row->held_until_ms == 0) {
+        return apply_same(a, "%s already, at log index %llu, until a person decides",
+                          transfer_state_name(row->state), (unsigned long long)row->held_index);
+    }
+    if (until_ms != 0 && until_ms <= row->held_until_ms) {
+        return apply_same(a, "held for longer already, until %s", time_text(row->held_until_ms, until));
+    }
+    row->held_why = reason;
+    row->held_again_index =
+        a->index; /* What somebody proposed before to let it go is not approved any more. */
+    enum sg_err err = set_end(a, row, until_ms);
+    err = err == SG_OK ? store_put_transfer(a->rows, row, &a->scratch) : err;
+    return err == SG_OK ? tell_held(a, row, a->command->screen.id) : err;
+}
+
+enum sg_err apply_keep(struct apply *a, struct transfer_row *row, struct span why)
+{
+    struct transfer t;
+    enum sg_err err = store_content(a->rows, row, a->arena, &t);
+    if (err != SG_OK || row->state == TRANSFER_PENDING) {
+        return err != SG_OK ? err : keep(a, row, t.id, why, 0);
+    }
+    CHECK(transfer_is_kept(row->state));
+    row->held_index = a->index; /* What somebody proposed before to let it go is not approved any more. */
+    row->held_why = why;
+    err = set_end(a, row, 0);
+    err = err == SG_OK ? store_put_transfer(a->rows, row, &a->scratch) : err;
+    return err == SG_OK ? tell_held(a, row, t.id) : err;
+}
+
+enum sg_err state_first_held(struct rows *r, uint64_t *seq, int64_t *until_ms)
+{
+    struct state_key table = key_table(TABLE_HELD_UNTIL);
+    struct kv_cursor c;
+    rows_cursor(r, &c, key_span(&table));
+    enum sg_err err = kv_next(&c);
+    struct span key = err == SG_OK ? rows_key(&c) : SPAN_NONE;
+    if (err == SG_OK && (key.n != 17 || (int64_t)be64_get(key.p + 1) <= 0)) {
+        err = kv_corrupt(r->kv, KV_STATE, c.key, "no end of a hold");
+    } else if (err == SG_OK) {
+        *until_ms = (int64_t)be64_get(key.p + 1);
+        *seq = be64_get(key.p + 9);
+    }
+    kv_cursor_release(&c);
+    return err;
+}
+
+/* The clock is that of the leader's command. It vouches for no receiver, as a person's release does. */
+enum sg_err apply_holds_over(struct apply *a)
+{
+    uint64_t seq = 0;
+    int64_t until_ms = 0;
+    unsigned count = 0;
+    enum sg_err err = SG_OK;
+    while (count < HOLDS_ENDED_MAX && (err = state_first_held(a->rows, &seq, &until_ms)) == SG_OK &&
+           (until_ms <= a->command->time_ms || FAULT_BUG("hold-ends-early"))) {
+        struct transfer_row row;
+        struct transfer t;
+        struct state_key key = key_held_until(until_ms, seq);
+        err = store_must(a->rows, &key, store_get_transfer(a->rows, seq, a->arena, &row));
+        if (err == SG_OK && (row.state != TRANSFER_HELD || row.held_until_ms != until_ms)) {
+            return store_corrupt(a->rows, &key, "its transfer is not held until then");
+        }
+        row.released_index = a->index;
+        err = err == SG_OK ? store_content(a->rows, &row, a->arena, &t) : err;
+        err = err == SG_OK ? move(a, &row, TRANSFER_PENDING) : err;
+        if (err == SG_OK) {
+            err = apply_event(a, "transfer.released", t.id,
+                              EVENT_FIELDS(event_number("expired", row.held_index), apply_traced(a, &row)));
+        }
+        if (err != SG_OK) {
+            return err;
+        }
+        count++;
+    }
+    if (err != SG_OK && err != SG_NOTFOUND) {
+        return err;
+    }
+    return count > 0 ? SG_OK : apply_refuse(a, SG_CONFLICT, "there is no payment whose hold is over");
+}
+
+/* One that was set aside is judged anew, as if it came today. What that can't see, the next window's trial does. */
+static enum sg_err refuse_unfit(struct apply *a, const struct transfer_row *row, bool *refused)
+{
+    struct settings s;
+    struct transfer t;
+    char why[WHY_SIZE] = "";
+    enum sg_err err = state_settings(a->rows, a->command->level, a->arena, &s);
+    err = err == SG_OK ? store_content(a->rows, row, a->arena, &t) : err;
+    *refused = err == SG_OK && ach_validate(&s, &t, why, sizeof why) != SG_OK;
+    return err != SG_OK || !*refused
+               ? err
+               : apply_refuse(a, SG_CONFLICT, "no file can be made with it yet: %s; mend that, or cancel it",
+                              why);
+}
+
+static enum sg_err release(struct apply *a, struct transfer_row *row, struct span reason)
+{
+    bool is_screened = row->state == TRANSFER_HELD;
+    bool refused = false;
+    if (hold_is_unseen(a, row->held_index) || hold_is_unseen(a, row->held_again_index)) {
+        return hold_refuse_unseen(a);
+    }
+    enum sg_err err = is_screened ? SG_OK : refuse_unfit(a, row, &refused);
+    if (err != SG_OK || refused) {
+        return err;
+    }
+    row->released_index = a->index;
+    err = move(a, row, TRANSFER_PENDING);
+    err = err == SG_OK && is_screened ? receiver_decided(a, row, true) : err;
+    return err != SG_OK ? err
+                        : apply_event(a, "transfer.released", a->command->screen.id,
+                                      EVENT_FIELDS(event_span("reason", reason),
+                                                   event_span("by", a->command->by), apply_traced(a, row)));
+}
+
+static enum sg_err refuse(struct apply *a, struct transfer_row *row, struct span reason)
+{
+    bool is_screened = row->state == TRANSFER_HELD;
+    row->cancelled_index = a->index;
+    row->refused = true;
+    row->held_why = reason;
+    enum sg_err err = move(a, row, TRANSFER_CANCELLED);
+    err = err == SG_OK && is_screened ? receiver_decided(a, row, false) : err;
+    return err != SG_OK ? err
+                        : apply_event(a, "transfer.refused", a->command->screen.id,
+                                      EVENT_FIELDS(event_span("reason", reason),
+                                                   event_span("by", a->command->by), apply_traced(a, row)));
+}
+
+/* Who screens payments leaves it to a person. */
+static enum sg_err keep_held(struct apply *a, struct transfer_row *row, struct span reason)
+{
+    row->held_why = reason;
+    enum sg_err err = store_put_transfer(a->rows, row, &a->scratch);
+    return err == SG_OK ? apply_event(a, "transfer.held", a->command->screen.id,
+                                      EVENT_FIELDS(event_span("reason", reason), apply_traced(a, row)))
+                        : err;
+}
+
+static enum sg_err decide_held(struct apply *a, struct transfer_row *row, struct span reason)
+{
+    switch (a->command->screen.verdict) {
+    case SCREEN_HOLD:
+        return a->command->screen.is_answer ? keep_held(a, row, reason) : hold_again(a, row, reason);
+    case SCREEN_RELEASE:
+        return release(a, row, reason);
+    case SCREEN_REFUSE:
+        return refuse(a, row, reason);
+    }
+    check_failed(__FILE__, __LINE__, "a decoded command has a verdict");
+}
+
+/* Not held: the same decision once more, because its answer was lost, or one that comes too late. */
+static enum sg_err decide_other(struct apply *a, struct transfer_row *row, struct span reason)
+{
+    enum screen_verdict verdict = a->command->screen.verdict;
+    unsigned long long cancelled = row->cancelled_index;
+    if (row->state == TRANSFER_CANCELLED) {
+        return verdict == SCREEN_REFUSE && row->refused
+                   ? apply_same(a, "refused already, at log index %llu", cancelled)
+                   : apply_refuse(a, SG_CONFLICT, "too late: it was %s at log index %llu",
+                                  row->refused ? "refused" : "cancelled", cancelled);
+    }
+    if (verdict == SCREEN_RELEASE && row->released_index != 0) {
+        return apply_same(a, "let go already, at log index %llu", (unsigned long long)row->released_index);
+    }
+    if (row->state == TRANSFER_SEALED) {
+        return refuse_sealed(a, row);
+    }
+    return verdict == SCREEN_HOLD ? hold(a, row, reason)
+                                  : apply_refuse(a, SG_CONFLICT,
+                                                 "it is not held: the next window takes it, unless it is "
+                                                 "cancelled or held before");
+}
+
+enum sg_err apply_screen(struct apply *a)
+{
+    struct transfer_row row = {.seq = 0};
+    struct span reason = apply_text(a, a->command->screen.reason, REASON_SIZE_MAX);
+    if (reason.n == 0 && a->command->screen.verdict != SCREEN_RELEASE) {
+        return apply_refuse(a, SG_INVALID, "say why: it stands beside the transfer");
+    }
+    enum sg_err err = state_transfer_by_id(a->rows, a->command->screen.id, a->arena, &row);
+    if (err == SG_NOTFOUND) {
+        return refuse_unknown(a, a->command->screen.id);
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    if (a->command->screen.is_answer && !transfer_is_screened(&row)) {
+        return apply_refuse(a, SG_CONFLICT, "it does not wait for this answer any more");
+    }
+    return transfer_is_kept(row.state) ? decide_held(a, &row, reason) : decide_other(a, &row, reason);
+}
+
+/* --- Set aside ------------------------------------------------------------------------- */
+
+/* The leader has tried to make a file with it, and could not: nobody can judge that from the rows. But the rows say
+ * whether it is in the way at all: pending, and taken by the window that is being sealed. What became of it meanwhile
+ * stands. */
+static enum sg_err quarantine(struct apply *a, const struct window_row *w, const struct settings *settings,
+                              const struct command_misfit *misfit, uint64_t *count)
+{
+    struct transfer_row row;
+    struct member m;
+    bool is_member = false;
+    enum sg_err err = store_get_transfer(a->rows, misfit->seq, a->arena, &row);
+    if (err == SG_NOTFOUND || (err == SG_OK && row.state != TRANSFER_PENDING)) {
+        return SG_OK;
+    }
+    err = err == SG_OK ? member_judge(a->rows, w, settings, NULL, &row, a->arena, &m, &is_member) : err;
+    if (err != SG_OK || !is_member) {
+        return err;
+    }
+    struct span why = apply_text(a, misfit->why, REASON_SIZE_MAX);
+    struct span field = apply_text(a, misfit->field, NAME_SIZE_MAX);
+    const char *full = arena_printf(a->arena, SPAN_FMT "%s" SPAN_FMT, SPAN_ARG(field),
+                                    field.n > 0 ? ": " : "", SPAN_ARG(why));
+    row.held_index = a->index;
+    row.held_why = apply_text(a, span_str(full), REASON_SIZE_MAX);
+    err = move(a, &row, TRANSFER_QUARANTINED);
+    *count += 1;
+    return err != SG_OK ? err
+                        : apply_event(a, "transfer.quarantined", m.transfer.id,
+                                      EVENT_FIELDS(event_span("field", field), event_span("reason", why),
+                                                   event_span("rule", misfit->rule),
+                                                   event_text("window", apply_window_text(a, &w->id)),
+                                                   apply_traced(a, &row)));
+}
+
+enum sg_err apply_quarantine(struct apply *a)
+{
+    const struct command *c = a->command;
+    struct window_row w;
+    struct settings settings;
+    struct draft_row draft;
+    uint64_t count = 0;
+    enum sg_err err = store_get_window(a->rows, &c->quarantine.window, &w);
+    if (err == SG_NOTFOUND || (err == SG_OK && w.state != WINDOW_CLOSED)) {
+        return apply_refuse(a, SG_CONFLICT, "window %s is not being sealed",
+                            apply_window_text(a, &c->quarantine.window));
+    }
+    enum sg_err has_draft = err == SG_OK ? store_get_draft(a->rows, a->arena, &draft) : SG_NOTFOUND;
+    if (has_draft == SG_OK) {
+        return apply_refuse(a, SG_CONFLICT, "a file is being sealed in steps");
+    }
+    err = has_draft == SG_NOTFOUND ? err : has_draft;
+    err = err == SG_OK ? store_get_window_settings(a->rows, &w, c->level, a->arena, &settings) : err;
+    for (size_t i = 0; err == SG_OK && i < c->quarantine.misfits_count; i++) {
+        err = quarantine(a, &w, &settings, &c->quarantine.misfits[i], &count);
+    }
+    return err != SG_OK || count > 0
+               ? err
+               : apply_refuse(a, SG_CONFLICT, "none of them is in the window's way any more");
+}

@@ -1,0 +1,630 @@
+#include "shard/state/transfers/reversal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/base/fault.h"
+#include "shard/ach/calendar/calendar.h"
+#include "shard/ach/inbound/inbound.h"
+#include "shard/ach/format/reason.h"
+#include "shard/ach/format/text.h"
+#include "shard/state/inbound/returns.h"
+
+/* What a reversal, and a retry, has of its original. */
+struct taken {
+    const char *key;
+    size_t at;
+    size_t size;   /* Of a number; 0: a text. */
+    bool is_fixed; /* What it says itself must be the same. */
+};
+#define NUMBER(member, fixed)                                                                     \
+    {                                                                                             \
+#member, offsetof(struct transfer, member), sizeof(((struct transfer *)0)->member), fixed \
+    }
+#define TEXT(member, fixed)                                  \
+    {                                                        \
+#member, offsetof(struct transfer, member), 0, fixed \
+    }
+static const struct taken taken[] = {
+    TEXT(originator, true),      NUMBER(sec, true),          NUMBER(account_type, true),
+    NUMBER(rdfi, true),          NUMBER(amount, true),       TEXT(account, true),
+    TEXT(name, false),           TEXT(individual_id, false), NUMBER(payment_type, false),
+    TEXT(discretionary, false),  TEXT(check_serial, false),  TEXT(terminal_city, false),
+    TEXT(terminal_state, false),
+};
+#undef NUMBER
+#undef TEXT
+#define TAKEN_COUNT (sizeof taken / sizeof taken[0])
+#define NOBODY "no payment of this id was accepted for this routing number"
+
+static bool says(const struct taken *k, const struct transfer *t)
+{
+    static const uint8_t zeros[sizeof(struct span)];
+    const char *at = (const char *)t + k->at;
+    return k->size == 0 ? ((const struct span *)(const void *)at)->n > 0 : memcmp(at, zeros, k->size) != 0;
+}
+
+static bool says_the_same(const struct taken *k, const struct transfer *a, const struct transfer *b)
+{
+    const char *x = (const char *)a + k->at;
+    const char *y = (const char *)b + k->at;
+    return k->size == 0
+               ? span_eq(*(const struct span *)(const void *)x, *(const struct span *)(const void *)y)
+               : memcmp(x, y, k->size) == 0;
+}
+
+static bool is_retry(const struct transfer *t)
+{
+    return t->retries.n > 0;
+}
+
+static bool is_reversal(const struct transfer *t)
+{
+    return t->reverses.n > 0;
+}
+
+static bool is_correction(const struct transfer *t)
+{
+    return t->corrects.n > 0;
+}
+
+/* Of a correction only these are sure to be the original's: the bank may have changed the others. */
+static bool is_fixed(const struct taken *k, const struct transfer *t)
+{
+    bool is_kept = strcmp(k->key, "originator") == 0 || strcmp(k->key, "sec") == 0;
+    return is_correction(t) ? is_kept : k->is_fixed;
+}
+
+/* The key in which t is not what its original is; NULL: none. What either leaves out, or has
+ * encrypted, is not compared. */
+static const char *different_key(const struct transfer *t, const struct transfer *original)
+{
+    for (size_t i = 0; i < TAKEN_COUNT; i++) {
+        const struct taken *k = &taken[i];
+        if (is_fixed(k, t) && says(k, t) && says(k, original) && !says_the_same(k, t, original)) {
+            return k->key;
+        }
+    }
+    return (t->side == original->side) == !is_reversal(t) ? NULL : "side";
+}
+
+/* Can anything of this kind come back unpaid, or be taken back? */
+static const char *kind_fault(const struct transfer *t, const struct transfer *original)
+{
+    if (t->after_prenote.n > 0) {
+        return original->prenote ? NULL : "this is no prenote";
+    }
+    if (original->amount.n == 0 && !is_correction(t)) {
+        return "this moved no money";
+    }
+    if (sec_is_passed(original->sec)) {
+        return "this is of an entry class that is only passed on: bring the bank its reversal in a file of "
+               "its own";
+    }
+    if (is_correction(t)) {
+        return NULL;
+    }
+    if (is_reversal(t)) {
+        return original->reverses.n > 0 ? "this is a reversal itself: make the payment anew instead" : NULL;
+    }
+    if (original->reverses.n > 0 || original->retries.n > 0) {
+        return "this is about another payment itself: name that";
+    }
+    if (original->side != SIDE_DEBIT) {
+        return "only a debit that came back unpaid is tried again: make the credit anew";
+    }
+    return sec_rules(original->sec)->description != NULL
+               ? "a check that was presented again has its own description: submit it anew"
+               : NULL;
+}
+
+static const char *content_fault(const struct transfer *t, const struct transfer *original, struct arena *a)
+{
+    const char *fault = kind_fault(t, original);
+    const char *key = different_key(t, original);
+    if (fault != NULL) {
+        return arena_printf(a, "%s: %s", transfer_original_key(t), fault);
+    }
+    if (key == NULL) {
+        return NULL;
+    }
+    return arena_printf(a,
+                        strcmp(key, "side") != 0 ? "%s: it is that of the transfer named in %s: leave it out"
+                        : is_reversal(t) ? "%s: a reversal goes the other way than the payment named in %s"
+                                         : "%s: it is that of the transfer named in %s",
+                        key, transfer_original_key(t));
+}
+
+/* --- By the leader ----------------------------------------------------------------------- */
+
+static void take_rest(struct transfer *t, const struct transfer *from)
+{
+    for (size_t i = 0; i < TAKEN_COUNT; i++) {
+        size_t size = taken[i].size == 0 ? sizeof(struct span) : taken[i].size;
+        if (!says(&taken[i], t)) {
+            memcpy((char *)t + taken[i].at, (const char *)from + taken[i].at, size);
+        }
+    }
+}
+
+/* t came before: what it took then stands in its own row, whatever became of its original. If that
+ * row was removed, too, apply compares what t says itself. */
+static enum sg_err fill_again(struct rows *r, struct transfer *t, struct arena *a)
+{
+    struct transfer_row row;
+    struct transfer first;
+    enum sg_err err = state_transfer_by_id(r, t->id, a, &row);
+    if (err == SG_OK) {
+        err = store_content(r, &row, a, &first);
+    }
+    if (err != SG_OK) {
+        return err == SG_NOTFOUND ? SG_OK : err;
+    }
+    t->side = t->side == SIDE_NONE ? first.side : t->side;
+    t->entry_description = t->entry_description.n == 0 ? first.entry_description : t->entry_description;
+    take_rest(t, &first);
+    return SG_OK;
+}
+
+static void correct(struct transfer *t, const struct ach_correction *c, struct arena *a)
+{
+    static const enum account_type types[] = {
+        [2] = ACCOUNT_CHECKING, [3] = ACCOUNT_SAVINGS, [4] = ACCOUNT_LEDGER, [5] = ACCOUNT_LOAN};
+    struct aba rdfi;
+    size_t type = c->code / 10;
+    bool has_id = c->individual_id.n > 0 && c->individual_id.n <= INDIVIDUAL_ID_SIZE_MAX;
+    t->account = c->account.n > 0 ? arena_dup(a, c->account) : t->account;
+    t->name = c->name.n > 0 ? arena_dup(a, c->name) : t->name;
+    t->individual_id = has_id ? arena_dup(a, c->individual_id) : t->individual_id;
+    t->rdfi = c->rdfi.n > 0 && aba_parse(c->rdfi, &rdfi, NULL) == SG_OK ? rdfi : t->rdfi;
+    t->account_type = type >= 2 && type <= 5 ? types[type] : t->account_type;
+}
+
+/* original becomes what the bank wants it to be. SG_INVALID: why says why nobody knows that. */
+static enum sg_err take_correction(struct rows *r, const struct transfer_row *row, struct transfer *original,
+                                   struct arena *a, char *why, size_t why_size)
+{
+    struct item_row change;
+    struct bytes records = BYTES_NONE;
+    struct ach_inbound reader;
+    struct ach_item item;
+    enum sg_err err = row->changed == 0 ? SG_NOTFOUND : state_item(r, row->changed, a, &change);
+    err = err == SG_OK ? state_item_records(r, &change, &records) : err;
+    struct span data = span_bytes(&records);
+    ach_inbound_begin_entry(&reader, false);
+    if (err == SG_OK && ach_inbound_next(&reader, &data, true, &item) && item.kind == ITEM_CHANGE) {
+        struct ach_correction c = ach_correct(item.reason, item.text);
+        correct(original, &c, a);
+    } else if (err == SG_OK || err == SG_NOTFOUND) {
+        (void)snprintf(why, why_size, "corrects: %s",
+                       row->changed == 0
+                           ? "the bank has asked for no change of this ('shardgate changes list')"
+                           : "the bank's file that says what to change is gone: submit the payment "
+                             "anew, with all its fields");
+        err = SG_INVALID;
+    }
+    bytes_release(&records);
+    return err;
+}
+
+static struct span upper_copy(struct arena *a, struct span text)
+{
+    uint8_t *copy = arena_array(a, text.n, 1);
+    for (size_t i = 0; i < text.n; i++) {
+        copy[i] = text_upper(text.p[i]);
+    }
+    return span_of(copy, text.n);
+}
+
+/* Make the original's texts what the bank has of them. */
+static enum sg_err as_sent(struct rows *r, const struct transfer_row *row, struct transfer *original,
+                           struct arena *a)
+{
+    struct counters_row counters;
+    struct file_row file;
+    enum sg_err err = store_get_counters(r, &counters);
+    if (err != SG_OK || state_level(&counters) < LEVEL_AS_SENT || row->file == 0) {
+        return err;
+    }
+    err = store_get_file(r, row->file, a, &file);
+    if (err == SG_OK && file.level < LEVEL_WRITTEN && !FAULT_BUG("reversed-as-submitted")) {
+        original->account = upper_copy(a, original->account);
+        original->name = upper_copy(a, original->name);
+        original->individual_id = upper_copy(a, original->individual_id);
+        original->discretionary = upper_copy(a, original->discretionary);
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+enum sg_err state_reversal_fill(struct rows *r, struct transfer *t, struct arena *a, char *why,
+                                size_t why_size)
+{
+    struct transfer_row row;
+    struct transfer original;
+    struct fold_row fold;
+    enum sg_err err = store_get_fold(r, t->id, &fold);
+    if (err != SG_NOTFOUND) {
+        return err == SG_OK ? fill_again(r, t, a) : err;
+    }
+    err = state_transfer_by_id(r, transfer_original(t), a, &row);
+    if (err == SG_NOTFOUND) {
+        (void)snprintf(why, why_size, "%s: " NOBODY, transfer_original_key(t));
+        return SG_INVALID;
+    }
+    if (err == SG_OK) {
+        err = store_content(r, &row, a, &original);
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    struct span submitted = original.account;
+    err = as_sent(r, &row, &original, a);
+    if (err != SG_OK) {
+        return err;
+    }
+    original.account = span_eq(t->account, submitted) ? submitted : original.account;
+    if (is_correction(t)) {
+        err = take_correction(r, &row, &original, a, why, why_size);
+        if (err == SG_OK && t->amount.n == 0 && row.returned == 0) {
+            (void)snprintf(
+                why, why_size,
+                "amount: the payment named in corrects was paid: say what the next one is to have");
+            err = SG_INVALID;
+        }
+        if (err != SG_OK) {
+            return err;
+        }
+    }
+    enum side other = original.side == SIDE_DEBIT ? SIDE_CREDIT : SIDE_DEBIT;
+    if (t->side == SIDE_NONE) {
+        t->side = is_reversal(t) ? other : original.side;
+    }
+    if (t->entry_description.n == 0) {
+        t->entry_description = is_reversal(t) ? span_str("REVERSAL")
+                               : is_retry(t)  ? span_str("RETRY PYMT")
+                                              : original.entry_description;
+    }
+    const char *fault = content_fault(t, &original, a);
+    if (fault != NULL) {
+        (void)snprintf(why, why_size, "%s", fault);
+        return SG_INVALID;
+    }
+    take_rest(t, &original);
+    return SG_OK;
+}
+
+/* --- By every replica ---------------------------------------------------------------------- */
+
+/* The account of a payment of level 1 has two spellings: as it was submitted, and as it was sent. */
+static void accept_spelling(const struct transfer *t, struct transfer *original)
+{
+    if (text_cmp_written(t->account, original->account, true) == 0) {
+        original->account = t->account;
+    }
+}
+
+/* Has the bank got it? Before, there are better ways to stop it. */
+static const char *way_fault(const struct transfer *t, const struct transfer_row *row,
+                             const struct file_row *file)
+{
+    if (is_correction(t)) {
+        return row->changed != 0 ? NULL : "the bank has asked for no change of this";
+    }
+    if (row->state == TRANSFER_CANCELLED) {
+        return "this never went: it was cancelled, or its file was abandoned";
+    }
+    if (t->after_prenote.n > 0) {
+        return row->returned != 0
+                   ? "the receiver's bank has refused this prenote: ask the receiver for the right account"
+               : row->changed != 0 ? REVERSAL_PRENOTE_CHANGED
+                                   : NULL;
+    }
+    if (transfer_waits(row->state)) {
+        return is_retry(t) ? "this is in no file yet"
+                           : "this is in no file yet: cancel it instead ('shardgate transfers cancel')";
+    }
+    if (file->state == FILE_UPLOADED) {
+        return NULL;
+    }
+    return is_retry(t) ? "the bank does not have its file yet"
+                       : "the bank does not have its file yet: stop that instead ('shardgate files cancel')";
+}
+
+/* The receiver's bank has a reversal within so many banking days of the original's settlement, and
+ * a retry within so many days. */
+static const char *time_fault(const struct apply *a, const struct settings *s, const struct transfer *t,
+                              const struct transfer_row *row)
+{
+    char settled[DAY_TEXT_SIZE];
+    char last[DAY_TEXT_SIZE];
+    struct day limit = is_retry(t) ? (struct day){row->effective.n + RETRY_DAYS}
+                                   : calendar_next(&s->calendar, row->effective, REVERSAL_BANKING_DAYS);
+    uint32_t leaves = a->command->submit.leaves_day;
+    if (leaves == 0) {
+        return "the node that leads does not know the day: it lacks this shard's time zone, or its clock is "
+               "wrong";
+    }
+    if (leaves <= (uint32_t)limit.n) {
+        return NULL;
+    }
+    return arena_printf(a->arena,
+                        "too late: this settled on %s, a %s could leave until %s, and the next window closes "
+                        "behind that; ask the receiver for the money",
+                        day_text(row->effective, settled), is_retry(t) ? "retry" : "reversal",
+                        day_text(limit, last));
+}
+
+/* The receiver's bank knows a reversal by the company's identification. */
+static enum sg_err company_fault(struct apply *a, const struct settings *s, struct reversal_past *past,
+                                 const struct file_row *file, const struct transfer *t, const char **why)
+{
+    uint64_t version = file->seal.settings_version;
+    if (past->version != version) {
+        struct state_key key = key_number(TABLE_SETTINGS, version);
+        enum sg_err err = store_must(
+            a->rows, &key, state_settings_at(a->rows, version, a->command->level, a->arena, &past->settings));
+        if (err != SG_OK) {
+            return err;
+        }
+        past->version = version;
+    }
+    const struct originator_settings *then = settings_originator(&past->settings, t->originator);
+    const struct originator_settings *now = settings_originator(s, t->originator);
+    if (then == NULL || now == NULL || !span_eq(then->company_id, now->company_id)) {
+        *why = "the originator's company_id is another one than when this was paid";
+    }
+    return SG_OK;
+}
+
+/* The log index of the transfer with this seq; 0: there is none, or it was cancelled and did nothing
+ * (such a one may have been removed since). */
+static enum sg_err live_index(struct apply *a, uint64_t seq, uint64_t *index)
+{
+    struct transfer_row row;
+    *index = 0;
+    if (seq == 0) {
+        return SG_OK;
+    }
+    enum sg_err err = store_get_transfer(a->rows, seq, a->arena, &row);
+    *index = err == SG_OK && row.state != TRANSFER_CANCELLED ? row.index : 0;
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+static enum sg_err twice_fault(struct apply *a, const struct transfer *t, const struct transfer_row *row,
+                               const char **why)
+{
+    uint64_t reversed = 0;
+    uint64_t retried = 0;
+    unsigned retries = 0;
+    enum sg_err err = FAULT_BUG("reversed-twice") ? SG_OK : live_index(a, row->reversed_by, &reversed);
+    for (size_t i = 0; err == SG_OK && i < RETRIES_MAX; i++) {
+        uint64_t index = 0;
+        err = live_index(a, row->retried_by[i], &index);
+        retried = index > retried ? index : retried;
+        retries += index != 0 ? 1 : 0;
+    }
+    if (reversed != 0) {
+        *why = arena_printf(a->arena, "this is taken back already, by what was accepted at log index %llu",
+                            (unsigned long long)reversed);
+    } else if (retried != 0 && !is_retry(t)) {
+        *why = arena_printf(a->arena,
+                            "this came back unpaid and was tried again, by what was accepted at log index "
+                            "%llu: take that back",
+                            (unsigned long long)retried);
+    } else if (retries == RETRIES_MAX && !FAULT_BUG("retried-thrice")) {
+        *why = "this was tried again twice, which is all that the rules allow";
+    }
+    return err;
+}
+
+/* What was paid may have any number of next ones. What came back is made anew once, and not where the
+ * rules have another way, or none. */
+static enum sg_err corrected_fault(struct apply *a, const struct transfer_row *row, const char **why)
+{
+    struct item_row item;
+    uint64_t corrected = 0;
+    enum sg_err err = state_item(a->rows, row->returned, a->arena, &item);
+    const struct ach_reason *reason = err == SG_OK ? ach_reason_of(item.item.reason) : NULL;
+    err = err == SG_OK || err == SG_NOTFOUND ? live_index(a, row->corrected_by, &corrected) : err;
+    if (reason != NULL && reason->may_retry) {
+        *why = "this came back for lack of money: try it again with retries";
+    } else if (reason != NULL && reason->is_unauthorized) {
+        *why = "this came back as not authorized: the receiver must authorize a new payment first";
+    } else if (corrected > row->returned_index) { /* Those before it were next ones. */
+        *why = arena_printf(
+            a->arena, "this came back, and was made anew already, by what was accepted at log index %llu",
+            (unsigned long long)corrected);
+    }
+    return err;
+}
+
+static bool reads_returns(const struct shard_settings *s)
+{
+    bool reads = false;
+    for (size_t i = 0; i < s->inbound_count; i++) {
+        reads = reads || s->inbound[i].kind == INBOUND_AUTO || s->inbound[i].kind == INBOUND_RETURNS;
+    }
+    return reads;
+}
+
+/* May the debit that came back as this item be tried again? */
+static enum sg_err code_fault(struct apply *a, uint64_t returned, const char *subject, const char **why)
+{
+    struct item_row item;
+    enum sg_err err = state_item(a->rows, returned, a->arena, &item);
+    const struct ach_reason *reason = err == SG_OK ? ach_reason_of(item.item.reason) : NULL;
+    if (reason != NULL && !reason->may_retry) {
+        *why = arena_printf(a->arena,
+                            "%s came back with %s (%s): only what came back with R01 or R09 is tried again",
+                            subject, reason->code, reason->text);
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+/* Each try before this one must have come back for lack of money. Where no returns are read, the submitter answers for that. */
+static enum sg_err retry_fault(struct apply *a, const struct settings *s, const struct transfer_row *row,
+                               const char **why)
+{
+    enum sg_err err = SG_OK;
+    for (size_t i = 0; err == SG_OK && *why == NULL && i <= RETRIES_MAX; i++) {
+        const char *subject = i == 0 ? "this" : "its retry";
+        struct transfer_row before = *row;
+        if (i > 0) {
+            uint64_t seq = row->retried_by[i - 1];
+            err = seq == 0 ? SG_NOTFOUND : store_get_transfer(a->rows, seq, a->arena, &before);
+        }
+        if (err != SG_OK || before.state == TRANSFER_CANCELLED) {
+            err = err == SG_NOTFOUND ? SG_OK : err;
+        } else if (before.returned != 0) {
+            err = code_fault(a, before.returned, subject, why);
+        } else if (reads_returns(&s->shard)) {
+            *why = arena_printf(
+                a->arena,
+                "no return of %s has come, so the receiver would pay twice: bring the bank's return file "
+                "with 'shardgate inbound put'",
+                subject);
+        }
+    }
+    return err;
+}
+
+/* What came back has moved no money, and says whether the rules allow to try it again. */
+static enum sg_err returned_fault(struct apply *a, const struct settings *s, const struct transfer *t,
+                                  const struct transfer_row *row, const char **why)
+{
+    if (is_retry(t)) {
+        return retry_fault(a, s, row, why);
+    }
+    if (row->returned == 0 && row->doubts_count > 0 && t->reverses.n > 0) {
+        *why = REVERSAL_DOUBTED;
+        return SG_OK;
+    }
+    if (row->returned == 0 || t->after_prenote.n > 0) {
+        return SG_OK;
+    }
+    if (is_correction(t)) {
+        return corrected_fault(a, row, why);
+    }
+    *why = "this came back from its bank: there is nothing to take back ('shardgate transfers show')";
+    return SG_OK;
+}
+
+enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct reversal_past *past,
+                           const struct transfer *t, struct transfer_row *row, const char **why)
+{
+    struct transfer original;
+    struct file_row file = {.state = 0};
+    enum sg_err err = state_transfer_by_id(a->rows, transfer_original(t), a->arena, row);
+    *why = NULL;
+    if (err == SG_NOTFOUND) {
+        *why = arena_printf(a->arena, "%s: " NOBODY, transfer_original_key(t));
+        return SG_OK;
+    }
+    if (err == SG_OK) {
+        struct state_key key = key_number(TABLE_TRANSFERS, row->seq);
+        err = store_decoded(a->rows, &key, "transfer", transfer_decode(row->encoded, a->arena, &original));
+    }
+    if (err == SG_OK && row->file != 0) { /* None yet: it is being sealed in steps. */
+        err = store_get_file(a->rows, row->file, a->arena, &file);
+        err = err == SG_NOTFOUND ? SG_OK : err;
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    const char *fault = way_fault(t, row, &file);
+    if (a->command->level >= LEVEL_AS_SENT && file.level < LEVEL_WRITTEN) {
+        accept_spelling(t, &original);
+    }
+    if (fault == NULL) {
+        *why = content_fault(t, &original, a->arena);
+    }
+    if (fault == NULL && *why == NULL && t->after_prenote.n > 0) {
+        return SG_OK;
+    }
+    if (is_correction(t)) {
+        err = fault == NULL && *why == NULL ? returned_fault(a, s, t, row, &fault) : SG_OK;
+        *why = fault != NULL ? arena_printf(a->arena, "corrects: %s", fault) : *why;
+        return err;
+    }
+    if (fault == NULL && *why == NULL) {
+        fault = time_fault(a, s, t, row);
+    }
+    if (fault == NULL && *why == NULL) {
+        err = company_fault(a, s, past, &file, t, &fault);
+    }
+    if (err == SG_OK && fault == NULL && *why == NULL) {
+        err = returned_fault(a, s, t, row, &fault);
+    }
+    if (err == SG_OK && fault == NULL && *why == NULL) {
+        err = twice_fault(a, t, row, &fault);
+    }
+    *why = fault != NULL ? arena_printf(a->arena, "%s: %s", transfer_original_key(t), fault) : *why;
+    return err;
+}
+
+/* In the place of one that was cancelled, if all are taken. */
+static enum sg_err retry_store(struct apply *a, struct transfer_row *original, uint64_t seq)
+{
+    size_t free = 0;
+    uint64_t index = 1;
+    enum sg_err err = live_index(a, original->retried_by[0], &index);
+    for (size_t i = 1; err == SG_OK && index != 0 && i < RETRIES_MAX; i++) {
+        free = i;
+        err = live_index(a, original->retried_by[i], &index);
+    }
+    original->retried_by[free] = seq;
+    return err;
+}
+
+enum sg_err reversal_store(struct apply *a, const struct transfer *t, struct transfer_row *original,
+                           uint64_t seq)
+{
+    enum sg_err err = SG_OK;
+    if (t->after_prenote.n > 0) {
+        return SG_OK;
+    }
+    if (is_correction(t)) {
+        original->corrected_by = seq;
+    } else if (is_retry(t)) {
+        err = retry_store(a, original, seq);
+    } else {
+        original->reversed_by = seq;
+    }
+    return err == SG_OK ? store_put_transfer(a->rows, original, &a->scratch) : err;
+}
+
+enum sg_err reversal_original(struct rows *r, const struct transfer *t, struct arena *a,
+                              struct transfer_row *out)
+{
+    struct removed_transfer was;
+    struct file_row file;
+    enum sg_err err = state_transfer_by_id(r, transfer_original(t), a, out);
+    if (err == SG_NOTFOUND) { /* Removed for its age: its tag says what became of it. */
+        err = state_transfer_removed(r, transfer_original(t), &was);
+        *out = (struct transfer_row){.state = err == SG_OK ? was.state : TRANSFER_SEALED};
+    } else if (err == SG_OK && t->after_prenote.n == 0 && out->state == TRANSFER_SEALED) {
+        err = store_get_file(r, out->file, a, &file);
+        if (err == SG_OK && file.state != FILE_UPLOADED) {
+            out->state = TRANSFER_PENDING; /* Its file is being sent again: t waits for that. */
+        }
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+bool reversal_is_due(const struct settings *s, const struct transfer_row *original, struct transfer *t)
+{
+    uint32_t days = s->shard.prenote_wait_days == 0 ? PRENOTE_WAIT_DAYS : s->shard.prenote_wait_days;
+    if (transfer_waits(original->state)) {
+        return false;
+    }
+    /* One whose file was abandoned keeps its day: a file that is sealed in steps asks twice. */
+    if (t->after_prenote.n == 0 || FAULT_BUG("prenote-in-vain") ||
+        (original->state == TRANSFER_CANCELLED && original->file == 0)) {
+        return true;
+    }
+    struct day first = calendar_next(&s->calendar, original->effective, days);
+    if (t->effective_date.n < first.n) {
+        t->effective_date = first;
+    }
+    return true;
+}

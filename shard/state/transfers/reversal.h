@@ -1,0 +1,45 @@
+/* Transfers about an earlier one, their original, which the bank has: the same in company, entry
+ * class, receiver and amount (Nacha Operating Rules, reversing and reinitiated entries).
+ *
+ * A reversal takes it back and goes the other way; one payment has one at most. A retry is a
+ * debit once more that came back unpaid; two at most. That it came back is taken from who asks, unless
+ * the bank has told it (returns.h): then its reason must allow a retry, and nothing is left to be taken
+ * back. A payment behind a prenote waits until the receiver's bank had its days to object.
+ *
+ * A correction is the next payment to a receiver of whom the bank has told otherwise (a notification of change), or, where
+ * the original came back, that one anew: the leader reads in the bank's file what is to be changed. */
+#ifndef SHARD_STATE_TRANSFERS_REVERSAL_H
+#define SHARD_STATE_TRANSFERS_REVERSAL_H
+
+#include "shard/state/rows/effect.h"
+
+/* Nacha Operating Rules, 2.6.2: no entry follows a prenote before the change that its receiving bank asked for is made. */
+#define REVERSAL_DOUBTED "the bank says that this came back: resolve that first ('shardgate exceptions list')"
+#define REVERSAL_PRENOTE_CHANGED                                                                       \
+    "the receiver's bank wants this prenote changed ('shardgate changes list'): pay with the changed " \
+    "fields, and without after_prenote"
+
+/* The settings that an original's file was made by, for the next one of the same file. */
+struct reversal_past {
+    uint64_t version; /* 0: none yet. */
+    struct settings settings;
+};
+
+/* May t, which has an original, be accepted? By what stands in clear, so that every
+ * replica says the same, whatever keys it has. NULL in *why: yes, and original is the row that
+ * reversal_store() takes. */
+MUST_USE enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct reversal_past *past,
+                                    const struct transfer *t, struct transfer_row *original,
+                                    const char **why);
+/* It was, as seq. */
+MUST_USE enum sg_err reversal_store(struct apply *a, const struct transfer *t, struct transfer_row *original,
+                                    uint64_t seq);
+
+/* At sealing: the row of t's original. If that is cancelled, t is void: the bank may say of a file it once
+ * had that it has nothing; sent again, it can be abandoned after all. */
+MUST_USE enum sg_err reversal_original(struct rows *r, const struct transfer *t, struct arena *a,
+                                       struct transfer_row *out);
+/* Is its original where it has to be? Behind a prenote, t is then not dated before the days have passed. */
+bool reversal_is_due(const struct settings *s, const struct transfer_row *original, struct transfer *t);
+
+#endif

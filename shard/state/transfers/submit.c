@@ -1,0 +1,461 @@
+#include "proto/base/fault.h"
+#include "shard/ach/rules/admit.h"
+#include "shard/ach/rules/stream.h"
+#include "shard/ach/rules/validate.h"
+#include "shard/state/families.h"
+#include "shard/state/rows/counters.h"
+#include "shard/state/inbound/dishonor.h"
+#include "shard/state/transfers/exposure.h"
+#include "shard/state/transfers/receiver.h"
+#include "shard/state/transfers/reversal.h"
+#include "shard/state/rows/tag.h"
+#include "shard/state/transfers/waiting.h"
+
+#define WHY_SIZE 256
+
+/* What one SUBMIT has done so far. */
+struct state_submission {
+    size_t known_at;  /* The next of command.submit.known, */
+    size_t traced_at; /* and of command.submit.traced. */
+    struct settings settings;
+    struct reversal_past past;
+    struct exposure exposure;
+    struct receivers receivers;
+    size_t place; /* Of the transfer at hand. */
+    struct bytes scratch;
+    struct span encoded;      /* Of the transfer at hand. */
+    struct block_draft block; /* Of those before it. */
+    struct span stream;       /* That takes it; empty: the shard has none. */
+    uint64_t count, held_count;
+    struct cents debit, credit;
+};
+
+static void reject(struct apply *a, struct submit_result *result, const char *why)
+{
+    result->outcome = OUTCOME_REJECTED;
+    result->reason = arena_dup(a->arena, span_str(why));
+}
+
+/* The first answer stands, but nobody should believe that it was paid. */
+static void answer_unpaid(struct apply *a, const struct fold_row *fold, struct submit_result *result,
+                          enum submit_state state)
+{
+    result->state = state;
+    if (fold->seq == 0) {
+        result->reason = span_str(arena_printf(
+            a->arena,
+            "its file was cancelled at log index %llu, before it came: it is not paid; give a corrected file "
+            "another file ID modifier",
+            (unsigned long long)fold->index));
+        return;
+    }
+    result->reason = span_str(arena_printf(
+        a->arena,
+        "this id was accepted at log index %llu and %s: it is not paid; give a new payment an id of its own",
+        (unsigned long long)result->index,
+        result->refused                   ? "refused by who decided about it"
+        : state == SUBMIT_STATE_CANCELLED ? "cancelled"
+                                          : "its file was abandoned"));
+}
+
+/* It is accepted, and waits for a person or for the program that screens payments. */
+static void answer_held(struct apply *a, struct submit_result *result, struct span why)
+{
+    result->held = true;
+    result->reason = span_str(arena_printf(
+        a->arena, "it goes into no file until 'shardgate transfers release' lets it go: " SPAN_FMT,
+        SPAN_ARG(why)));
+}
+
+/* What became of the first one, when that is not a payment. The transfers of a file
+ * that was abandoned are cancelled, and still say which file it was. */
+static enum sg_err answer_folded(struct apply *a, const struct fold_row *fold, struct submit_result *result)
+{
+    struct transfer_row row = {.state = TRANSFER_CANCELLED};
+    struct state_key key = key_number(TABLE_TRANSFERS, fold->seq);
+    result->outcome = OUTCOME_FOLDED;
+    result->index = fold->index;
+    enum sg_err err = fold->seq == 0
+                          ? SG_OK
+                          : store_must(a->rows, &key, store_get_transfer(a->rows, fold->seq, a->arena, &row));
+    if (err == SG_OK && row.state == TRANSFER_CANCELLED && !FAULT_BUG("cancelled-is-paid")) {
+        result->refused = row.refused;
+        answer_unpaid(a, fold, result, row.file != 0 ? SUBMIT_STATE_ABANDONED : SUBMIT_STATE_CANCELLED);
+    } else if (err == SG_OK && transfer_is_kept(row.state)) {
+        answer_held(a, result, row.held_why);
+    }
+    result->stream = err == SG_OK ? row.stream : SPAN_NONE;
+    return err;
+}
+
+static bool is_same(const struct digest *a, const struct digest *b)
+{
+    return b != NULL && span_eq(span_of(a, DIGEST_SIZE), span_of(b, DIGEST_SIZE));
+}
+
+/* I-5: the first answer, or a refusal to give the id to something else. known: the content
+ * that the proposer found to be the same under another key. Its row may have been encrypted
+ * with the one in use since then: either will do. */
+static enum sg_err answer_known(struct apply *a, const struct fold_row *fold, struct span encoded,
+                                const struct digest *known, struct submit_result *result)
+{
+    const struct digest content = digest_of(encoded);
+    struct digest first = {.b = {0}};
+    bool is_ahead = fold->seq == 0; /* Whatever it is, it is cancelled. */
+    enum sg_err err = is_ahead ? SG_OK : store_fold_content(a->rows, fold, &first);
+    if (err != SG_OK) {
+        return err;
+    }
+    if (is_ahead || is_same(&first, &content) || is_same(&first, known) || FAULT_BUG("fold-any-content")) {
+        return answer_folded(a, fold, result);
+    }
+    reject(a, result,
+           arena_printf(
+               a->arena,
+               REASON_ID_USED
+               "with other content: it was accepted at log index %llu; give this transfer an id of its own",
+               (unsigned long long)fold->index));
+    return SG_OK;
+}
+
+/* I-5 behind the retention: nothing is left to compare the content with, so whatever comes under the id is refused. A
+ * refusal invites people to try another id, so the reason begins with what became of the payment. SG_NOTFOUND: the id is
+ * new. */
+static enum sg_err answer_too_old(struct apply *a, struct span id, struct submit_result *result)
+{
+    struct removed_transfer was;
+    if (a->counters.removed_sealed_count + a->counters.removed_cancelled_count == 0) {
+        return SG_NOTFOUND; /* A shard pays for the second look-up only once it has tags. */
+    }
+    enum sg_err err = tag_get(a->rows, id, &was);
+    if (err != SG_OK) {
+        return err;
+    }
+    const char *fate =
+        was.state == TRANSFER_SEALED
+            ? arena_printf(a->arena, "paid, in file %llu: do not submit that payment under another id",
+                           (unsigned long long)was.file)
+        : was.file != 0
+            ? arena_printf(a->arena, "not paid, as file %llu was abandoned", (unsigned long long)was.file)
+            : "cancelled: it is not paid";
+    reject(a, result,
+           arena_printf(a->arena,
+                        REASON_TOO_OLD
+                        "this id was accepted before and %s; it was removed after its retention, and "
+                        "'shardgate transfers trace ID --archive DIR' finds it",
+                        fate));
+    return SG_OK;
+}
+
+/* Never trusts the proposer: what could not be built must not be accepted. */
+static bool is_good(struct apply *a, const struct state_submission *s, const struct transfer *t,
+                    struct submit_result *result)
+{
+    char why[WHY_SIZE] = "";
+    if (transfer_check(s->settings.level, t, why, sizeof(why)) == SG_OK &&
+        ach_validate(&s->settings, t, why, sizeof(why)) == SG_OK &&
+        ach_admit(&s->settings, t, DAY_NONE, why, sizeof(why)) == SG_OK) {
+        return true;
+    }
+    reject(a, result, why);
+    return false;
+}
+
+/* Why it is accepted as held; empty: it is not. */
+static struct span held_why(struct apply *a, const struct state_submission *s, const struct transfer *t)
+{
+    if (FAULT_BUG("hold-forgotten")) {
+        return SPAN_NONE;
+    }
+    /* What takes a payment back has five banking days to be at the bank, and says nothing new. */
+    for (size_t i = 0; !transfer_is_answer(t) && i < s->settings.shard.hold_count; i++) {
+        if (span_eq(s->settings.shard.hold[i], t->originator)) {
+            return span_str(arena_printf(a->arena, "the settings hold all of originator " SPAN_FMT,
+                                         SPAN_ARG(t->originator)));
+        }
+    }
+    return t->hold ? span_str("its sender has asked for it") : SPAN_NONE;
+}
+
+/* Who screens payments is asked about those that nothing else holds: his word lets them go. */
+static bool is_to_be_screened(const struct state_submission *s, const struct transfer *t, struct span held)
+{
+    return s->settings.shard.screening.way.url.n > 0 && held.n == 0 && !transfer_is_answer(t) &&
+           !FAULT_BUG("unscreened");
+}
+
+/* Where the request of the transfer at hand comes from; empty: not told. */
+static struct span traced(const struct apply *a, struct state_submission *s)
+{
+    const struct command *c = a->command;
+    const struct command_traced *t = c->submit.traced;
+    while (s->traced_at < c->submit.traced_count &&
+           t[s->traced_at].place + t[s->traced_at].count <= s->place && !FAULT_BUG("trace-of-another")) {
+        s->traced_at++;
+    }
+    bool is_of_it = s->traced_at < c->submit.traced_count &&
+                    (t[s->traced_at].place <= s->place || FAULT_BUG("trace-of-another"));
+    return is_of_it ? t[s->traced_at].trace : SPAN_NONE;
+}
+
+/* Most are: nothing is known of such a one but how it came. */
+static bool is_like_others(const struct apply *a, const struct transfer *t, const struct transfer_row *row)
+{
+    return a->command->level >= LEVEL_BLOCKS && row->state == TRANSFER_PENDING &&
+           transfer_original(t).n == 0 && row->prenote.n == 0 && row->traced.n == 0 &&
+           row->encoded.n <= BLOCK_SIZE_MAX_BYTES / 4;
+}
+
+static enum sg_err add_to_block(struct apply *a, struct state_submission *s, const struct transfer_row *row,
+                                uint32_t key)
+{
+    if (block_add(&s->block, row, key, a->arena)) {
+        return SG_OK;
+    }
+    enum sg_err err = block_store(a->rows, &s->block, &a->scratch);
+    bool is_first = block_add(&s->block, row, key, a->arena);
+    CHECK(is_first);
+    return err;
+}
+
+/* With prenote_wait a payment waits for its account's prenote without naming it. *id: that one's; empty: there is none whose
+ * days still run. One that was cancelled, or that the bank has answered, has no more days. */
+static enum sg_err find_prenote(struct apply *a, struct state_submission *s, const struct transfer *t,
+                                struct span *id)
+{
+    struct transfer_row row;
+    struct transfer dated = {.effective_date = DAY_NONE};
+    enum sg_err err = receivers_prenote(a, &s->receivers, t, id);
+    if (err != SG_OK || id->n == 0) {
+        return err;
+    }
+    err = block_store(a->rows, &s->block, &a->scratch); /* It may have come with this command. */
+    err = err == SG_OK ? state_transfer_by_id(a->rows, *id, a->arena, &row) : err;
+    dated.after_prenote = *id;
+    bool runs = err == SG_OK && row.state != TRANSFER_CANCELLED && row.returned + row.changed == 0 &&
+                (!reversal_is_due(&s->settings, &row, &dated) || dated.effective_date.n > s->receivers.day.n);
+    *id = runs ? *id : SPAN_NONE;
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+static enum sg_err store_accepted(struct apply *a, struct state_submission *s, const struct transfer *t,
+                                  struct span held, struct span prenote)
+{
+    struct transfer_row row = {
+        .seq = a->counters.next_seq,
+        .index = a->index,
+        .accepted_ms = a->command->time_ms,
+        .state = held.n > 0 ? TRANSFER_HELD : TRANSFER_PENDING,
+        .effective = DAY_NONE,
+        .encoded = s->encoded,
+        .held_index = held.n > 0 ? a->index : 0,
+        .held_why = held,
+        .receiver = s->receivers.print,
+        .stream = s->stream,
+        .traced = traced(a, s),
+        .prenote = prenote,
+    };
+    struct fold_row fold = {.seq = row.seq, .index = a->index};
+    if (a->command->level < LEVEL_BLOCKS) {
+        fold.content = digest_of(s->encoded);
+    }
+    a->counters.next_seq++;
+    if (row.state == TRANSFER_PENDING) {
+        waiting_add(a, row.stream, t->side, t->amount);
+    }
+    if (is_like_others(a, t, &row)) {
+        enum sg_err added = add_to_block(a, s, &row, transfer_key(t));
+        return added == SG_OK ? store_add_fold(a->rows, t->id, &fold) : added;
+    }
+    enum sg_err err = store_add_transfer(a->rows, &row, &a->scratch);
+    if (err == SG_OK) {
+        err = store_add_fold(a->rows, t->id, &fold);
+    }
+    if (err == SG_OK) {
+        err = store_mark(a->rows, key_number(key_table_of(row.state), row.seq), SPAN_NONE);
+    }
+    return err == SG_OK && held.n > 0
+               ? apply_event(a, "transfer.held", t->id,
+                             EVENT_FIELDS(event_span("reason", held), apply_traced(a, &row)))
+               : err;
+}
+
+static enum sg_err accept(struct apply *a, struct state_submission *s, const struct transfer *t,
+                          struct submit_result *result)
+{
+    struct cents *sum = t->side == SIDE_DEBIT ? &s->debit : &s->credit;
+    struct span held = held_why(a, s, t);
+    const struct stream_settings *stream = stream_of(&s->settings, SPAN_NONE, t);
+    const char *refused = NULL;
+    s->stream = stream != NULL ? stream->name : SPAN_NONE;
+    enum sg_err err = receivers_judge(a, &s->receivers, t, s->place, &refused, &held);
+    if (err == SG_OK && refused == NULL) {
+        err = exposure_judge(a, &s->exposure, t, s->stream, &refused, &held);
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    if (refused != NULL) {
+        reject(a, result, refused);
+        return SG_OK;
+    }
+    held = is_to_be_screened(s, t, held) ? span_str(HELD_FOR_SCREENING) : held;
+    if (!counters_accept(&a->counters, t->side, t->amount)) {
+        reject(a, result, "amount: the shard's total of all time would be too large to count");
+        return SG_OK;
+    }
+    s->count++;
+    sum->n += t->amount.n; /* Less than what counters_accept() found to fit. */
+    result->outcome = OUTCOME_ACCEPTED;
+    result->index = a->index;
+    result->stream = s->stream;
+    exposure_add(&s->exposure, t, s->stream);
+    if (held.n > 0) {
+        counters_move(&a->counters, TRANSFER_PENDING, TRANSFER_HELD, t->side, t->amount);
+        s->held_count++;
+        answer_held(a, result, held);
+    }
+    err = receivers_count(a, &s->receivers, held.n > 0);
+    if (err == SG_OK) {
+        err = apply_key(a, transfer_key(t));
+    }
+    struct span prenote = SPAN_NONE;
+    err = err == SG_OK ? find_prenote(a, s, t, &prenote) : err;
+    if (prenote.n > 0 && held.n == 0) {
+        result->reason = span_str(arena_printf(a->arena, REASON_AFTER_PRENOTE SPAN_FMT, SPAN_ARG(prenote)));
+    }
+    return err == SG_OK ? store_accepted(a, s, t, held, prenote) : err;
+}
+
+static enum sg_err accept_reversal(struct apply *a, struct state_submission *s, const struct transfer *t,
+                                   struct submit_result *result)
+{
+    struct transfer_row original;
+    const char *why = NULL;
+    enum sg_err err = block_store(a->rows, &s->block, &a->scratch); /* The original may be in it. */
+    err = err == SG_OK ? reversal_judge(a, &s->settings, &s->past, t, &original, &why) : err;
+    if (err == SG_OK && why != NULL) {
+        reject(a, result, why);
+        return SG_OK;
+    }
+    uint64_t seq = a->counters.next_seq;
+    err = err == SG_OK ? accept(a, s, t, result) : err;
+    return err == SG_OK && result->outcome == OUTCOME_ACCEPTED ? reversal_store(a, t, &original, seq) : err;
+}
+
+static enum sg_err accept_dishonor(struct apply *a, struct state_submission *s, const struct transfer *t,
+                                   struct submit_result *result)
+{
+    struct item_row item;
+    const char *why = NULL;
+    enum sg_err err = block_store(a->rows, &s->block, &a->scratch); /* What has sent it back may be in it. */
+    err = err == SG_OK ? dishonor_judge(a, &s->settings, t, &item, &why) : err;
+    if (err == SG_OK && why != NULL) {
+        reject(a, result, why);
+        return SG_OK;
+    }
+    uint64_t seq = a->counters.next_seq;
+    err = err == SG_OK ? accept(a, s, t, result) : err;
+    return err == SG_OK && result->outcome == OUTCOME_ACCEPTED ? dishonor_store(a, &item, seq) : err;
+}
+
+/* Of the transfer at this place; NULL: nothing was said. */
+static const struct digest *known_of(const struct apply *a, struct state_submission *s, size_t place)
+{
+    const struct command *c = a->command;
+    while (s->known_at < c->submit.known_count && c->submit.known[s->known_at].place < place) {
+        s->known_at++;
+    }
+    bool is_there = s->known_at < c->submit.known_count && c->submit.known[s->known_at].place == place;
+    return is_there ? &c->submit.known[s->known_at].content : NULL;
+}
+
+static enum sg_err submit_one(struct apply *a, struct state_submission *s, const struct transfer *t,
+                              const struct digest *known, struct submit_result *result)
+{
+    struct fold_row fold;
+    s->encoded = t->as_read;
+    if (s->encoded.n == 0) {
+        bytes_clear(&s->scratch);
+        transfer_encode(t, &s->scratch);
+        s->encoded = arena_dup(a->arena, span_bytes(&s->scratch));
+    }
+
+    *result = (struct submit_result){.id = t->id, .shard = t->routing_number};
+    enum sg_err err = store_get_fold(a->rows, t->id, &fold);
+    if (err == SG_OK) {
+        err = block_store(a->rows, &s->block, &a->scratch); /* It may have come before in the same command. */
+        return err == SG_OK ? answer_known(a, &fold, s->encoded, known, result) : err;
+    }
+    err = err == SG_NOTFOUND ? answer_too_old(a, t->id, result) : err;
+    if (err != SG_NOTFOUND) {
+        return err;
+    }
+    if (!is_good(a, s, t, result)) {
+        return SG_OK;
+    }
+    return t->dishonors != 0            ? accept_dishonor(a, s, t, result)
+           : transfer_original(t).n > 0 ? accept_reversal(a, s, t, result)
+                                        : accept(a, s, t, result);
+}
+
+static enum sg_err submit_all(struct apply *a, struct state_submission *s)
+{
+    const struct command *c = a->command;
+    size_t count = c->submit.transfers_count;
+    struct submit_result *results = arena_array(a->arena, count, sizeof(*results));
+    for (size_t i = 0; i < count; i++) {
+        s->place = i;
+        enum sg_err err = submit_one(a, s, &c->submit.transfers[i], known_of(a, s, i), &results[i]);
+        if (err != SG_OK) {
+            return err;
+        }
+    }
+    a->result.results = results;
+    a->result.results_count = count;
+    enum sg_err err = block_store(a->rows, &s->block, &a->scratch);
+    if (err != SG_OK || s->count == 0) {
+        return err;
+    }
+    return apply_event(a, "transfer.accepted", SPAN_NONE,
+                       EVENT_FIELDS(event_number("count", s->count), event_cents("debit", s->debit),
+                                    event_cents("credit", s->credit), event_number("held", s->held_count)));
+}
+
+/* Nothing goes back to an older key, or into clear, once a newer one is in use: it would be
+ * nobody's task any more to encrypt it. */
+static bool has_old_key(const struct apply *a)
+{
+    const struct command *c = a->command;
+    for (size_t i = 0; i < c->submit.transfers_count; i++) {
+        if (transfer_key(&c->submit.transfers[i]) < a->counters.key) {
+            return true;
+        }
+    }
+    return false;
+}
+
+enum sg_err apply_submit(struct apply *a)
+{
+    struct state_submission s = {.count = 0};
+    if (has_old_key(a) && !FAULT_BUG("account-in-clear")) {
+        return apply_refuse(a, SG_UNAVAILABLE, "this shard encrypts with key %u by now: try again",
+                            a->counters.key);
+    }
+    enum sg_err err = apply_settings_now(a, &s.settings);
+    if (err == SG_NOTFOUND) {
+        return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet: try again");
+    }
+    if (err == SG_OK) {
+        s.exposure = exposure_begin(a, &s.settings);
+        if (!receivers_begin(a, &s.settings, s.exposure.day, &s.receivers)) {
+            return apply_refuse(a, SG_UNAVAILABLE, "this shard has rules for receivers by now: try again");
+        }
+        err = submit_all(a, &s);
+    }
+    if (err == SG_OK) {
+        err = exposure_end(a, &s.exposure);
+    }
+    bytes_release(&s.scratch);
+    return err;
+}

@@ -1,0 +1,157 @@
+/* What clients of achgateway ask its jobs to do at once: PUT /trigger-inbound, and PUT .../file-uploaded, by which they
+ * are told once more of a file. */
+#include <string.h>
+
+#include "supervisor/achgateway/api/gateway.h"
+#include "supervisor/http/http.h"
+#include "supervisor/verbs/views/view.h"
+
+/* Several questions, whose answers are one. */
+struct asking {
+    struct aba routing_number;
+    uint64_t from;       /* Events behind this cursor are sent again. */
+    size_t open_count;   /* Questions without an answer. */
+    size_t told_count;   /* Programs that will be told. */
+    struct reply failed; /* The first failure, in the visit's arena; err OK: there was none. */
+};
+
+static void note_failure(struct http_visit *v, struct asking *a, const struct reply *r)
+{
+    if (r->err != SG_OK && a->failed.err == SG_OK) {
+        a->failed = (struct reply){.err = r->err, .text = arena_dup(&v->arena, r->text)};
+    }
+}
+
+static void give_end(struct http_visit *v, const struct asking *a)
+{
+    struct bytes nothing = BYTES_NONE;
+    if (a->open_count > 0) {
+        return;
+    }
+    if (a->failed.err != SG_OK) {
+        http_give_reply(v, &a->failed);
+    } else {
+        http_give(v, 200, "application/json", &nothing);
+    }
+}
+
+/* --- What the bank has ------------------------------------------------------------------------------- */
+
+static void on_looks(struct http_visit *v, const struct reply *r, size_t number)
+{
+    struct asking *a = v->work;
+    (void)number;
+    note_failure(v, a, r);
+    a->open_count--;
+    give_end(v, a);
+}
+
+/* Several of their shards may be one routing number. */
+static bool is_first(const struct gateway_config *c, size_t at)
+{
+    for (size_t i = 0; i < at; i++) {
+        if (c->shards[i].routing_number.n == c->shards[at].routing_number.n) {
+            return false;
+        }
+    }
+    return true;
+}
+
+void http_gateway_look(struct http_visit *v)
+{
+    const struct gateway_config *c = http_options_of(v)->gateway;
+    struct asking *a = arena_alloc(&v->arena, sizeof *a);
+    *a = (struct asking){.open_count = 1}; /* This function itself. */
+    v->work = a;
+    for (size_t i = 0; i < c->shards_count; i++) {
+        const struct request r = {.kind = REQUEST_INBOUND_LOOK,
+                                  .routing_number = c->shards[i].routing_number};
+        if (is_first(c, i)) {
+            a->open_count++;
+            http_ask(v, &r, on_looks, i);
+        }
+    }
+    a->open_count--;
+    give_end(v, a);
+}
+
+/* --- Told again ------------------------------------------------------------------------------------------ */
+
+static void on_reset(struct http_visit *v, const struct reply *r, size_t number)
+{
+    on_looks(v, r, number);
+}
+
+static void on_webhooks(struct http_visit *v, const struct reply *r, size_t number)
+{
+    struct asking *a = v->work;
+    size_t i;
+    const json_t *hook;
+    (void)number;
+    if (r->err != SG_OK) {
+        http_give_reply(v, r);
+        return;
+    }
+    json_t *document = json_loadb((const char *)r->json.p, r->json.n, 0, NULL);
+    char *from = arena_printf(&v->arena, "%llu", (unsigned long long)a->from);
+    a->open_count = 1;
+    json_array_foreach(json_object_get(document, "webhooks"), i, hook)
+    {
+        const char *form = json_string_value(json_object_get(hook, "form"));
+        const char *name = json_string_value(json_object_get(hook, "name"));
+        if (form == NULL || name == NULL || strcmp(form, "achgateway") != 0) {
+            continue;
+        }
+        struct request_arg args[] = {{span_str("webhook"), arena_dup(&v->arena, span_str(name))},
+                                     {span_str("from"), span_str(from)},
+                                     {span_str("reason"), span_str("file-uploaded")}};
+        const struct request reset = {.kind = REQUEST_WEBHOOKS_RESET,
+                                      .routing_number = a->routing_number,
+                                      .args = args,
+                                      .args_count = 3};
+        a->open_count++;
+        a->told_count++;
+        http_ask(v, &reset, on_reset, i);
+    }
+    json_decref(document);
+    a->open_count--;
+    if (a->told_count == 0) {
+        http_fail(
+            v, SG_NOTFOUND,
+            "no program hears of files here: a hook with 'form: achgateway' names one (docs/webhooks.md)");
+        return;
+    }
+    give_end(v, a);
+}
+
+static void on_file(struct http_visit *v, const struct reply *r, size_t number)
+{
+    struct asking *a = v->work;
+    (void)number;
+    if (r->err != SG_OK) {
+        http_give_reply(v, r);
+        return;
+    }
+    json_t *document = json_loadb((const char *)r->json.p, r->json.n, 0, NULL);
+    a->from = (uint64_t)json_integer_value(json_object_get(document, "events_from"));
+    json_decref(document);
+    const struct request hooks = {.kind = REQUEST_WEBHOOKS_LIST, .routing_number = a->routing_number};
+    http_ask(v, &hooks, on_webhooks, 0);
+}
+
+/* There a cut-off has a directory; here it is the file that it made, by its number or the name that its event has told. */
+void http_gateway_tell(struct http_visit *v)
+{
+    struct gateway_shard shard;
+    struct asking *a = arena_alloc(&v->arena, sizeof *a);
+    if (!gateway_shard(http_options_of(v)->gateway, http_gateway_part(v, "key"), &shard)) {
+        http_fail(v, SG_NOTFOUND, "there is no shard of this name");
+        return;
+    }
+    *a = (struct asking){.routing_number = shard.routing_number};
+    v->work = a;
+    struct request_arg file = {span_str("file"), http_gateway_part(v, "directory")};
+    const struct request r = {
+        .kind = REQUEST_FILES_SHOW, .routing_number = shard.routing_number, .args = &file, .args_count = 1};
+    http_ask(v, &r, on_file, 0);
+}

@@ -1,0 +1,150 @@
+/* Every key of achgateway's configuration, and what has taken its place. docs/migrating-from-achgateway.md has the same. */
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "supervisor/achgateway/import/gateway_import.h"
+#include "supervisor/verbs/views/view.h"
+
+#define PATH_SIZE 256
+
+/* The longest path that a key begins with is its row. here NULL: there is nothing of the kind, and note says why or what
+ * does it instead. */
+static const struct row {
+    const char *path, *here, *note;
+} rows[] = {
+    {"Admin.BindAddress", "http", "one port answers both"},
+    {"Clients", NULL, ""},
+    {"Database", NULL, "the nodes keep everything themselves"},
+    {"Telemetry", NULL, "figures are at /metrics"},
+    {"Inbound.HTTP.BindAddress", "http", ""},
+    {"Inbound.HTTP.TLS", "tls", "'shardgate init' makes certificates"},
+    {"Inbound.HTTP.MaxBodyBytes", NULL, "a file has up to 4 MiB"},
+    {"Inbound.HTTP.Transform", NULL, "files come as they are, under TLS"},
+    {"Inbound.InMem", NULL, ""},
+    {"Inbound.Kafka", NULL, "a consumer that posts each file takes its place"},
+    {"Inbound.Audit", NULL, "what came in stays in the cluster, see retention"},
+    {"Inbound.ODFI.Interval", "shards: inbound: every", ""},
+    {"Inbound.ODFI.ShardNames", "shards: inbound", ""},
+    {"Inbound.ODFI.Processors", "shards: inbound: kind",
+     "each file says itself what it is; events tell what came back"},
+    {"Inbound.ODFI.Storage.KeepRemoteFiles", "shards: inbound: after", ""},
+    {"Inbound.ODFI.Storage", NULL, "a majority of nodes keeps the files"},
+    {"Inbound.ODFI.Audit", NULL, "the files stay in the cluster: 'shardgate inbound get'"},
+    {"Inbound.ODFI.Publishing", NULL, "hooks are told"},
+    {"Events.Webhook.Endpoint", "hooks: url", "requests are signed, so it needs a secret"},
+    {"Events.Stream", NULL, "a webhook can pass events on"},
+    {"Events.Transform", NULL, "events come as they are, under TLS and signed"},
+    {"Sharding.Shards.Name", "achgateway: shards", ""},
+    {"Sharding.Shards.Cutoffs.Timezone", "shards: windows: zone", ""},
+    {"Sharding.Shards.Cutoffs.Windows", "shards: windows: at", ""},
+    {"Sharding.Shards.Cutoffs.On", "shards: windows: calendar", ""},
+    {"Sharding.Shards.PreUpload.GPG", "endpoints: gpg", "keys lie in secrets_dir: write it by hand"},
+    {"Sharding.Shards.UploadAgent", "shards: endpoint", ""},
+    {"Sharding.Shards.Mergable.Conditions.MaxLines", "shards: limits: max_lines", ""},
+    {"Sharding.Shards.Mergable.Conditions.MaxDollarAmount", "shards: limits: max_file_cents",
+     "taken as cents"},
+    {"Sharding.Shards.Mergable", NULL, "batches with the same header are always one"},
+    {"Sharding.Shards.OutboundFilenameTemplate", "shards: file_name",
+     "look whether the bank still knows the name"},
+    {"Sharding.Shards.Output.Format", "shards: output", "encrypted files: gpg of the endpoint"},
+    {"Sharding.Shards.Notifications", NULL, "alerts are rules for Prometheus: docs/alerts"},
+    {"Sharding.Shards.Audit", "audit_dir", "a node's file names it"},
+    {"Sharding.Mappings", "achgateway: mappings", "a key with a * stands for many"},
+    {"Sharding.Default", "achgateway: default", ""},
+    {"Upload.Agents.ID", "endpoints", ""},
+    {"Upload.Agents.FTP.Hostname", "endpoints: host, port", ""},
+    {"Upload.Agents.FTP.Username", "endpoints: user", ""},
+    {"Upload.Agents.FTP.Password", "endpoints: password", "a file in secrets_dir: put it there"},
+    {"Upload.Agents.FTP.CAFile", "endpoints: ca", "a file in secrets_dir: put it there"},
+    {"Upload.Agents.FTP.DialTimeout", "endpoints: connect_timeout", ""},
+    {"Upload.Agents.FTP.DisabledEPSV", "endpoints: epsv", ""},
+    {"Upload.Agents.SFTP.Hostname", "endpoints: host, port", ""},
+    {"Upload.Agents.SFTP.Username", "endpoints: user", ""},
+    {"Upload.Agents.SFTP.Password", "endpoints: password", "a file in secrets_dir: put it there"},
+    {"Upload.Agents.SFTP.ClientPrivateKey", "endpoints: key", "a file in secrets_dir: put it there"},
+    {"Upload.Agents.SFTP.HostPublicKey", "endpoints: host_keys", "compare it with what the bank says"},
+    {"Upload.Agents.SFTP.DialTimeout", "endpoints: connect_timeout", ""},
+    {"Upload.Agents.SFTP.MaxConnectionsPerFile", NULL, "connections of an endpoint is another thing"},
+    {"Upload.Agents.SFTP.MaxPacketSize", NULL, "it is agreed with the server"},
+    {"Upload.Agents.SFTP.SkipDirectoryCreation", "endpoints: make_staging", ""},
+    {"Upload.Agents.SFTP.SkipChmodAfterUpload", "endpoints: mode", ""},
+    {"Upload.Agents.Mock", NULL, "an endpoint of kind directory"},
+    {"Upload.Agents.Paths.Outbound", "endpoints: drop_dir",
+     "staging_dir is new: the bank must not look into it"},
+    {"Upload.Agents.Paths", "shards: inbound: dir", ""},
+    {"Upload.Agents.Notifications", NULL, "alerts are rules for Prometheus: docs/alerts"},
+    {"Upload.Agents.AllowedIPs", "allowed_addresses", "a node's file names them"},
+    {"Upload.Merging", NULL, "the nodes keep what waits, encrypted with key_file"},
+    {"Upload.Retry", NULL, "a file is brought until the bank has it"},
+    {"Upload.DefaultAgentID", "shards: endpoint", ""},
+    {"Errors", NULL, "alerts are rules for Prometheus: docs/alerts"},
+};
+
+static const struct row *row_of(const char *path)
+{
+    const struct row *best = NULL;
+    size_t size = 0;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        size_t n = strlen(rows[i].path);
+        if (n > size && strncasecmp(path, rows[i].path, n) == 0) {
+            best = &rows[i];
+            size = n;
+        }
+    }
+    return best;
+}
+
+static void add(json_t *keys, const char *path)
+{
+    const struct row *row = row_of(path);
+    bool is_gone = row != NULL && row->here == NULL; /* With all that it has. */
+    size_t i;
+    const json_t *before;
+    path = is_gone ? row->path : path;
+    json_array_foreach(keys, i, before)
+    {
+        if (strcasecmp(json_string_value(json_object_get(before, "key")), path) == 0) {
+            return; /* Of another shard, say. */
+        }
+    }
+    view_append(keys, json_pack("{s:o,s:s?,s:s}", "key", view_text(span_str(path)), "here",
+                                row == NULL ? NULL : row->here, "note",
+                                row == NULL ? "it is not known here" : row->note));
+}
+
+static void walk(const struct yaml_node *n, const char *path, json_t *keys)
+{
+    for (size_t i = 0; n->kind == YAML_LIST && i < n->count; i++) {
+        walk(n->items[i], path, keys);
+    }
+    for (size_t i = 0; n->kind == YAML_MAP && i < n->count; i++) {
+        char below[PATH_SIZE];
+        (void)snprintf(below, sizeof below, "%s%s%.*s", path, path[0] == '\0' ? "" : ".",
+                       (int)n->pairs[i].key.n, (const char *)n->pairs[i].key.p);
+        if (n->pairs[i].value->kind == YAML_SCALAR || n->pairs[i].value->count == 0) {
+            add(keys, below);
+        } else {
+            walk(n->pairs[i].value, below, keys);
+        }
+    }
+    if (n->kind == YAML_SCALAR) { /* Of a list. */
+        add(keys, path);
+    }
+}
+
+void gateway_keys(const struct yaml_node *root, json_t *keys)
+{
+    walk(root, "", keys);
+}
+
+const struct yaml_node *gateway_get(const struct yaml_node *map, const char *key)
+{
+    for (size_t i = 0; map != NULL && map->kind == YAML_MAP && i < map->count; i++) {
+        struct span k = map->pairs[i].key;
+        if (k.n == strlen(key) && strncasecmp((const char *)k.p, key, k.n) == 0) {
+            return map->pairs[i].value;
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,296 @@
+/* Endpoints of kind program: what the bank seam asks, in the words of shardgate/node.h.
+ *
+ * The program promises more than a server does (shardgate/node.h numbers its promises), so that little is left to
+ * conclude here. What can be seen of a promise is looked at all the same: a size after writing, and all names with each
+ * probe. */
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/base/mem.h"
+#include "shardgate/node.h"
+#include "supervisor/banks/agent/kind.h"
+#include "supervisor/banks/common/pace.h"
+
+#define PROBE_BYTES 4096
+#define READBACK_BYTES (1u << 20)
+
+CHECK_STATIC((int)SHARDGATE_BANK_DONE == (int)BANK_OK, "the public numbers are ours");
+CHECK_STATIC((int)SHARDGATE_BANK_ABSENT == (int)BANK_ABSENT, "the public numbers are ours");
+CHECK_STATIC((int)SHARDGATE_BANK_EXISTS == (int)BANK_EXISTS, "the public numbers are ours");
+CHECK_STATIC((int)SHARDGATE_BANK_FAILED == (int)BANK_FAILED, "the public numbers are ours");
+CHECK_STATIC((int)SHARDGATE_BANK_DOUBT == (int)BANK_DOUBT, "the public numbers are ours");
+CHECK_STATIC(SHARDGATE_WHY_SIZE == BANK_TEXT_SIZE, "functions write into the answer");
+
+struct visit {
+    struct bank_request *request;
+    const struct shardgate_endpoint *e;
+    char staging[PATH_SIZE_MAX + 1], drop[PATH_SIZE_MAX + 1];
+};
+
+static void fail(struct bank_request *r, enum bank_answer a, const char *text)
+{
+    r->answer = a;
+    (void)snprintf(r->text, sizeof r->text, "%s", text);
+}
+
+/* What a function said, which has written into r->text. true: DONE. */
+static bool said(struct bank_request *r, int answer)
+{
+    r->text[sizeof r->text - 1] = '\0';
+    if (answer < SHARDGATE_BANK_DONE || answer > SHARDGATE_BANK_DOUBT) {
+        char text[BANK_TEXT_SIZE];
+        (void)snprintf(text, sizeof text, "the program's function answered %d, which is no answer", answer);
+        fail(r, BANK_DOUBT, text);
+        return false;
+    }
+    r->answer = (enum bank_answer)answer;
+    if (r->answer != BANK_FAILED && r->answer != BANK_DOUBT) {
+        r->text[0] = '\0';
+    } else if (r->text[0] == '\0') {
+        (void)snprintf(r->text, sizeof r->text, "the program gave no reason");
+    }
+    return r->answer == BANK_OK;
+}
+
+static const char *dir_of(const struct visit *v, enum bank_place place)
+{
+    return bank_is_staging(place) ? v->staging : v->drop;
+}
+
+static struct shardgate_file file_of(const struct visit *v)
+{
+    return (struct shardgate_file){dir_of(v, v->request->place), v->request->name};
+}
+
+/* --- Requests ------------------------------------------------------------------------------- */
+
+static bool needs_read(const struct bank_request *r)
+{
+    return r->endpoint->confirm == CONFIRM_HASH || r->endpoint->confirm == CONFIRM_READBACK;
+}
+
+/* Is what is there what was written? To compare bytes does for both ways. */
+static void read_back(const struct visit *v, const struct shardgate_file *file)
+{
+    struct bank_request *r = v->request;
+    uint8_t *room = mem_alloc(READBACK_BYTES);
+    for (size_t at = 0; at < r->data.n && r->answer == BANK_OK;) {
+        size_t got = 0;
+        if (!said(r, v->e->read(v->e->impl, file, at, room, READBACK_BYTES, &got, r->text))) {
+            r->answer = BANK_DOUBT;
+        } else if (got == 0 || got > READBACK_BYTES || got > r->data.n - at ||
+                   memcmp(room, r->data.p + at, got) != 0) {
+            fail(r, BANK_DOUBT, "what was read back is not what was written");
+        }
+        at += got;
+    }
+    mem_free(room);
+}
+
+static void do_create(const struct visit *v)
+{
+    struct bank_request *r = v->request;
+    const struct shardgate_file file = file_of(v);
+    uint64_t size = 0;
+    if (needs_read(r) && v->e->read == NULL) {
+        fail(r, BANK_FAILED,
+             "confirm: hash and readback need the function read, which this program lacks: write size");
+        return;
+    }
+    if (!said(r, v->e->create(v->e->impl, &file, r->data.p, r->data.n, r->text))) {
+        return;
+    }
+    atomic_store(&r->sent_bytes, r->data.n);
+    if (r->endpoint->confirm == CONFIRM_NONE) {
+        return;
+    }
+    if (!said(r, v->e->look(v->e->impl, &file, &size, r->text))) {
+        fail(r, BANK_DOUBT, "a file was written, and can't be seen there");
+    } else if (size != r->data.n) {
+        fail(r, BANK_DOUBT, "a file was written, and another size is there");
+    } else if (needs_read(r)) {
+        read_back(v, &file);
+    }
+}
+
+static void do_rename(const struct visit *v)
+{
+    struct bank_request *r = v->request;
+    const struct shardgate_file from = file_of(v);
+    const struct shardgate_file to = {dir_of(v, r->to_place), r->to_name};
+    if (!pace_is_late(r)) {
+        (void)said(r, v->e->rename(v->e->impl, &from, &to, r->text));
+    }
+}
+
+static void add_name(void *names, const char *name)
+{
+    bank_list_add(names, span_str(name));
+}
+
+static void do_list(const struct visit *v)
+{
+    struct bank_request *r = v->request;
+    if (v->e->list == NULL) {
+        fail(r, BANK_FAILED, "the program's endpoint has no function list, which this needs");
+        return;
+    }
+    bank_list_begin(r);
+    if (said(r, v->e->list(v->e->impl, dir_of(v, r->place), add_name, r, r->text))) {
+        bank_list_end(r);
+    } else {
+        bank_list_drop(r);
+    }
+}
+
+static void do_read(const struct visit *v)
+{
+    struct bank_request *r = v->request;
+    const struct shardgate_file file = file_of(v);
+    size_t wanted = bank_read_max(r);
+    size_t got = 0;
+    if (v->e->read == NULL) {
+        fail(r, BANK_FAILED, "the program's endpoint has no function read, which this needs");
+        return;
+    }
+    uint8_t *room = bytes_extend(&r->content, wanted + 1); /* One more tells whether there is more. */
+    if (!said(r, v->e->read(v->e->impl, &file, r->from, room, wanted + 1, &got, r->text)) ||
+        got > wanted + 1) {
+        bytes_release(&r->content);
+        r->answer = r->answer == BANK_OK ? BANK_DOUBT : r->answer;
+        return;
+    }
+    r->content.n = got < wanted ? got : wanted;
+    r->is_cut = got > wanted;
+}
+
+/* --- The probe ---------------------------------------------------------------------------------- */
+
+/* A promise, looked at: what else was answered breaks it, unless the place could not be reached. */
+static bool kept(struct bank_request *r, int answer, enum bank_answer wanted, const char *broken)
+{
+    (void)said(r, answer);
+    if (r->answer == wanted) {
+        return true;
+    }
+    if (r->answer != BANK_FAILED && r->answer != BANK_DOUBT) {
+        r->found = BANK_CLASS_NONE;
+        fail(r, BANK_FAILED, broken);
+    }
+    return false;
+}
+
+static void do_probe(const struct visit *v)
+{
+    static const uint8_t block[PROBE_BYTES];
+    struct bank_request *r = v->request;
+    const struct shardgate_endpoint *e = v->e;
+    char second[BANK_NAME_SIZE];
+    (void)snprintf(second, sizeof second, "%.*s.2", BANK_NAME_SIZE - 3, r->name);
+    const struct shardgate_file from = {v->staging, r->name};
+    const struct shardgate_file to = {v->staging, second};
+    const struct shardgate_file delivered = {v->drop, r->name};
+    uint64_t size = 0;
+    /* Left by a probe that died. */
+    (void)e->remove(e->impl, &from, r->text);
+    (void)e->remove(e->impl, &to, r->text);
+    bool is_good = kept(r, e->look(e->impl, &delivered, &size, r->text), BANK_ABSENT,
+                        "a file that nobody made is in drop_dir: this endpoint can't be used") &&
+                   kept(r, e->create(e->impl, &from, block, sizeof block, r->text), BANK_OK,
+                        "a removed name can't be created in staging_dir: this endpoint can't be used") &&
+                   kept(r, e->create(e->impl, &from, block, sizeof block, r->text), BANK_EXISTS,
+                        "a name can be created twice in staging_dir: this endpoint can't be used") &&
+                   kept(r, e->rename(e->impl, &from, &to, r->text), BANK_OK,
+                        "a file that was created can't be renamed: this endpoint can't be used") &&
+                   kept(r, e->look(e->impl, &from, &size, r->text), BANK_ABSENT,
+                        "a rename leaves the old name: this endpoint can't be used") &&
+                   kept(r, e->look(e->impl, &to, &size, r->text), BANK_OK,
+                        "a rename loses the file: this endpoint can't be used");
+    char text[BANK_TEXT_SIZE]; /* Of the removals nobody wants to know. */
+    (void)e->remove(e->impl, &from, text);
+    (void)e->remove(e->impl, &to, text);
+    if (is_good) {
+        bank_found(r, BANK_CLASS_FULL, "");
+    }
+}
+
+/* --- One request ----------------------------------------------------------------------------------- */
+
+static void act(const struct visit *v)
+{
+    struct bank_request *r = v->request;
+    const struct shardgate_file file = file_of(v);
+    switch (r->op) {
+    case BANK_CREATE:
+        do_create(v);
+        break;
+    case BANK_STAT:
+        (void)said(r, v->e->look(v->e->impl, &file, &r->size_bytes, r->text));
+        break;
+    case BANK_RENAME:
+        do_rename(v);
+        break;
+    case BANK_SYNC: /* What was DONE stays done. */
+        r->answer = BANK_OK;
+        break;
+    case BANK_REMOVE:
+        (void)said(r, v->e->remove(v->e->impl, &file, r->text));
+        break;
+    case BANK_PROBE:
+        do_probe(v);
+        break;
+    case BANK_LIST:
+        do_list(v);
+        break;
+    case BANK_READ:
+        do_read(v);
+        break;
+    case BANK_WRITE: /* Of class direct, which no setting of this kind asks for. */
+    case BANK_KEYS:
+        fail(r, BANK_FAILED, "an endpoint of the program has no keys, and its files are renamed");
+        break;
+    case BANK_ENCRYPT: /* Not asked of an endpoint (carrier.c). */
+    case BANK_UNPACK:
+    case BANK_OPS:
+        break;
+    }
+}
+
+static void execute(struct bank_request *r, void **session, const struct bank_node *node)
+{
+    struct visit v = {.request = r};
+    char name[NAME_SIZE_MAX + 1];
+    (void)session;
+    r->text[0] = '\0';
+    r->size_bytes = 0;
+    r->changed_ms = 0;
+    (void)span_cstr(r->endpoint->name, name, sizeof name);
+    for (size_t i = 0; i < node->programs_count && v.e == NULL; i++) {
+        v.e = strcmp(node->programs[i].name, name) == 0 ? &node->programs[i] : NULL;
+    }
+    const struct bank_dirs dirs = bank_dirs_of(r);
+    if (v.e == NULL) {
+        r->answer = BANK_FAILED;
+        (void)snprintf(
+            r->text, sizeof r->text,
+            "node %.60s runs in no program that has an endpoint %.63s: start it in the one that has",
+            node->name, name);
+    } else if (dirs.staging.n > PATH_SIZE_MAX || dirs.drop.n > PATH_SIZE_MAX) {
+        fail(r, BANK_FAILED, "a directory of the endpoint has too long a name: correct the endpoint");
+    } else {
+        (void)span_cstr(dirs.staging, v.staging, sizeof v.staging);
+        (void)span_cstr(dirs.drop, v.drop, sizeof v.drop);
+        act(&v);
+    }
+}
+
+static void key(const struct endpoint_settings *e, struct bytes *out)
+{
+    const struct span parts[] = {e->name, e->staging_dir, e->drop_dir};
+    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+        bytes_append_span(out, parts[i]);
+        bytes_append(out, "", 1);
+    }
+}
+
+const struct bank_kind bank_program = {.key = key, .execute = execute};

@@ -1,0 +1,54 @@
+/* A bank request on its way through an FTP server. For ftp.c, ftp_work.c and ftp_probe.c only. */
+#ifndef SUPERVISOR_BANKS_FTP_FTP_VISIT_H
+#define SUPERVISOR_BANKS_FTP_FTP_VISIT_H
+
+#include "shard/ports/bank.h"
+#include "supervisor/banks/ftp/ftp_line.h"
+
+#define FTP_VISIT_PATH_SIZE (FTP_PATH_SIZE_MAX + 1)
+#define FTP_COMMAND_SIZE (FTP_VISIT_PATH_SIZE + 8)
+
+CHECK_STATIC(2 * PATH_SIZE_MAX + 2 + BANK_NAME_SIZE <= FTP_PATH_SIZE_MAX,
+             "home, directory and name make a path");
+
+struct ftp_visit {
+    struct bank_request *request;
+    struct ftp_line *line; /* NULL after it ended and could not be made anew. */
+    const struct bank_node *node;
+    char staging[FTP_VISIT_PATH_SIZE]; /* Absolute. */
+    char drop[FTP_VISIT_PATH_SIZE];
+};
+
+/* What a request leaves behind where nothing else is said: BANK_DOUBT, and the line may have ended. */
+void ftp_work(struct ftp_visit *w);
+
+/* The line, made anew when it ended, for what must be seen or taken away after a failure. false:
+ * there is none. */
+bool ftp_visit_again(struct ftp_visit *w);
+
+const char *ftp_visit_dir(const struct ftp_visit *w, enum bank_place place);
+void ftp_visit_answer(struct bank_request *r, enum bank_answer a, const char *text);
+/* What was tried, what the server said and what to do; without an answer of its own it is doubt,
+ * whatever a says. */
+void ftp_visit_say(struct ftp_visit *w, enum bank_answer a, const struct ftp_reply *reply, const char *what,
+                   const char *where);
+
+/* One command, "SIZE /in/name". */
+struct ftp_reply ftp_visit_ask(struct ftp_visit *w, const char *command, enum bank_place place,
+                               const char *name);
+/* Sets the answer: BANK_OK with the size, BANK_ABSENT, or what hinders. */
+void ftp_visit_look(struct ftp_visit *w, enum bank_place place, const char *name);
+/* A new file, of the right size. false: the request is answered, and nothing of it is left as far as
+ * that is known. */
+bool ftp_visit_store(struct ftp_visit *w, enum bank_place place, const char *name, struct span data);
+/* RNFR and RNTO. */
+void ftp_visit_rename(struct ftp_visit *w, enum bank_place from, const char *name, enum bank_place to,
+                      const char *to_name, struct ftp_reply replies[static 2]);
+/* Is it a directory that can be gone to? If not, staging is made, where drop_dir is there. false: the
+ * request is answered. */
+bool ftp_visit_staging(struct ftp_visit *w);
+bool ftp_visit_drop(struct ftp_visit *w);
+
+void ftp_visit_probe(struct ftp_visit *w);
+
+#endif

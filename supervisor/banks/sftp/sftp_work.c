@@ -1,0 +1,400 @@
+#include "supervisor/banks/sftp/sftp_work.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "supervisor/banks/common/pace.h"
+#include "supervisor/banks/sftp/sftp_visit.h"
+
+/* --- Answers ------------------------------------------------------------------------- */
+
+void sftp_visit_answer(struct bank_request *r, enum bank_answer a, const char *text)
+{
+    r->answer = a;
+    (void)snprintf(r->text, sizeof r->text, "%s", text);
+}
+
+static const char *advice(enum sftp_status status)
+{
+    switch (status) {
+    case SFTP_NO_SUCH_FILE:
+        return "create it at the server, or correct the endpoint";
+    case SFTP_PERMISSION_DENIED:
+        return "ask the bank for the right to do that, or correct the endpoint";
+    case SFTP_FAILURE:
+        return "is the server's disk full? are staging_dir and drop_dir on one file system?";
+    case SFTP_UNSUPPORTED:
+        return "with this server a file can't be sent exactly once";
+    case SFTP_OK:
+    case SFTP_EOF:
+    case SFTP_BAD_MESSAGE:
+    case SFTP_OTHER:
+    case SFTP_BROKEN:
+        break;
+    }
+    return "ask the bank, then it goes on by itself";
+}
+
+/* What a refusal means where it is not looked into: the general one may have come after
+ * something was changed. */
+static enum bank_answer answer_for(enum sftp_status status)
+{
+    switch (status) {
+    case SFTP_NO_SUCH_FILE:
+    case SFTP_PERMISSION_DENIED:
+    case SFTP_UNSUPPORTED:
+        return BANK_FAILED;
+    case SFTP_OK:
+    case SFTP_EOF:
+    case SFTP_FAILURE:
+    case SFTP_BAD_MESSAGE:
+    case SFTP_OTHER:
+    case SFTP_BROKEN:
+        break;
+    }
+    return BANK_DOUBT;
+}
+
+void sftp_visit_say(struct sftp_visit *w, enum bank_answer a, enum sftp_status status, const char *what,
+                    const char *where)
+{
+    struct bank_request *r = w->request;
+    r->answer = status == SFTP_BROKEN ? BANK_DOUBT : a;
+    if (status == SFTP_BROKEN) {
+        (void)snprintf(r->text, sizeof r->text, "%s %.100s: %s", what, where, w->s->text);
+    } else {
+        (void)snprintf(r->text, sizeof r->text, "%s %.80s: the server says \"%.48s\": %s", what, where,
+                       w->s->text, advice(status));
+    }
+}
+
+/* --- The two directories ----------------------------------------------------------------- */
+
+const char *sftp_visit_dir(const struct sftp_visit *w, enum bank_place place)
+{
+    return bank_is_staging(place) ? w->staging : w->drop;
+}
+
+void sftp_visit_path(const struct sftp_visit *w, enum bank_place place, const char *name, char *out)
+{
+    (void)snprintf(out, SFTP_VISIT_PATH_SIZE, "%s/%s", sftp_visit_dir(w, place), name);
+}
+
+/* "No such file" of a file in this directory: is it absent? Answers either way. */
+static void answer_absent(struct sftp_visit *w, enum bank_place place, const struct sftp_look *look)
+{
+    bool is_there = look->before == SFTP_OK && look->after == SFTP_OK && sftp_is_dir(&look->dir_before) &&
+                    sftp_is_dir(&look->dir_after);
+    if (is_there) {
+        w->request->answer = BANK_ABSENT;
+        return;
+    }
+    const struct bank_dirs dirs = bank_dirs_of(w->request);
+    w->request->answer = BANK_FAILED;
+    (void)snprintf(w->request->text, sizeof w->request->text,
+                   "%s %.100s is not there or no directory: create it at the server, or correct the endpoint",
+                   bank_is_staging(place) ? dirs.staging_key : dirs.drop_key, sftp_visit_dir(w, place));
+}
+
+/* Is it enough that the server does what it can? */
+static bool is_best_enough(const struct sftp_visit *w)
+{
+    return w->request->promise == BANK_CLASS_HOLD || w->request->op == BANK_WRITE;
+}
+
+enum sftp_status sftp_visit_flush(struct sftp_visit *w, const char *dir)
+{
+    enum sftp_status status = SFTP_BROKEN;
+    enum sftp_status answered = sftp_flush_dirs(w->s, &dir, 1, &status);
+    return answered == SFTP_OK ? status : answered;
+}
+
+enum sftp_status sftp_visit_judge_flush(const struct sftp_visit *w, enum sftp_status status)
+{
+    bool is_gone = status == SFTP_NO_SUCH_FILE || status == SFTP_BROKEN;
+    bool is_left = is_best_enough(w) || w->request->endpoint->dir_fsync == FLUSH_OFF;
+    return is_left && !is_gone ? SFTP_OK : status;
+}
+
+enum sftp_status sftp_visit_flush_dir(struct sftp_visit *w, const char *dir)
+{
+    bool is_left = w->request->endpoint->dir_fsync == FLUSH_OFF;
+    return is_left ? SFTP_OK : sftp_visit_judge_flush(w, sftp_visit_flush(w, dir));
+}
+
+bool sftp_visit_flushes_files(const struct sftp_visit *w)
+{
+    bool is_offered = (w->s->extensions & SFTP_FSYNC) != 0;
+    return w->request->endpoint->fsync != FLUSH_OFF && (is_offered || !is_best_enough(w));
+}
+
+enum sftp_status sftp_visit_rename(struct sftp_visit *w, const char *from, const char *to)
+{
+    bool is_offered = (w->s->extensions & SFTP_POSIX_RENAME) != 0;
+    bool is_plain = !is_offered || w->request->endpoint->rename == RENAME_V3;
+    return is_plain && is_best_enough(w) ? sftp_rename(w->s, from, to) : sftp_posix_rename(w->s, from, to);
+}
+
+bool sftp_visit_is_dir_there(struct sftp_visit *w, const char *key, const char *dir)
+{
+    struct sftp_attrs found;
+    enum sftp_status status = sftp_stat(w->s, dir, &found);
+    if (status == SFTP_OK && !sftp_is_dir(&found)) {
+        (void)snprintf(w->s->text, sizeof w->s->text, "no directory");
+        status = SFTP_NO_SUCH_FILE;
+    }
+    if (status != SFTP_OK) {
+        sftp_visit_say(w, BANK_FAILED, status, key, dir);
+    }
+    return status == SFTP_OK;
+}
+
+bool sftp_visit_make_staging(struct sftp_visit *w)
+{
+    if (w->request->endpoint->sftp.without_mkdir) {
+        w->request->answer = BANK_FAILED;
+        (void)snprintf(
+            w->request->text, sizeof w->request->text,
+            "staging_dir %.100s is not there and may not be made (make_staging: false): ask the bank "
+            "for it",
+            w->staging);
+        return false;
+    }
+    enum sftp_status status = sftp_mkdir(w->s, w->staging, 0700);
+    if (status != SFTP_OK) {
+        sftp_visit_say(w, status == SFTP_FAILURE ? BANK_FAILED : answer_for(status), status,
+                       "making staging_dir", w->staging);
+    }
+    return status == SFTP_OK;
+}
+
+/* The general refusal to a write is mostly one thing, which the server can be asked about. */
+void sftp_visit_explain(struct sftp_visit *w, enum bank_place place)
+{
+    struct sftp_space space;
+    if (sftp_statvfs(w->s, sftp_visit_dir(w, place), &space) == SFTP_OK && space.free_blocks == 0) {
+        (void)snprintf(w->request->text, sizeof w->request->text,
+                       "writing a file in %.100s: the server's disk is full: ask the bank to free space",
+                       sftp_visit_dir(w, place));
+    }
+}
+
+/* --- STAT, RENAME, SYNC, REMOVE ------------------------------------------------------------------ */
+
+/* Sets the answer of a look; OK, ABSENT, or what hinders. */
+static void look_at(struct sftp_visit *w, enum bank_place place, const char *name)
+{
+    struct bank_request *r = w->request;
+    char path[SFTP_VISIT_PATH_SIZE];
+    struct sftp_look look;
+    sftp_visit_path(w, place, name, path);
+    if (sftp_look(w->s, sftp_visit_dir(w, place), path, &look) != SFTP_OK) {
+        sftp_visit_say(w, BANK_DOUBT, SFTP_BROKEN, "looking for a file in", sftp_visit_dir(w, place));
+    } else if (look.file == SFTP_NO_SUCH_FILE) {
+        answer_absent(w, place, &look);
+    } else if (look.file != SFTP_OK) {
+        sftp_visit_say(w, answer_for(look.file), look.file, "looking for a file in",
+                       sftp_visit_dir(w, place));
+    } else if (!look.attrs.has_size) {
+        sftp_visit_answer(r, BANK_DOUBT, "the server tells no sizes of files: this server can't be used");
+    } else {
+        r->size_bytes = look.attrs.size_bytes;
+        r->changed_ms = look.attrs.changed_s * 1000;
+        sftp_visit_answer(r, BANK_OK, "");
+    }
+}
+
+/* posix-rename replaces what is there. Names are unique, so that nobody of ours can make
+ * F between the look and the rename. */
+static void do_rename(struct sftp_visit *w)
+{
+    struct bank_request *r = w->request;
+    char from[SFTP_VISIT_PATH_SIZE];
+    char to[SFTP_VISIT_PATH_SIZE];
+    sftp_visit_path(w, r->place, r->name, from);
+    sftp_visit_path(w, r->to_place, r->to_name, to);
+    look_at(w, r->to_place, r->to_name);
+    if (r->answer == BANK_OK && !(r->replaces && (w->s->extensions & SFTP_POSIX_RENAME) != 0)) {
+        r->answer = BANK_EXISTS;
+    }
+    if (r->answer != BANK_ABSENT && r->answer != BANK_OK) {
+        return;
+    }
+    if (pace_is_late(r)) {
+        return;
+    }
+    enum sftp_status status = sftp_visit_rename(w, from, to);
+    if (status == SFTP_OK) {
+        r->answer = BANK_OK;
+        return;
+    }
+    sftp_visit_say(w, answer_for(status), status, "renaming into", sftp_visit_dir(w, r->to_place));
+    if (status == SFTP_NO_SUCH_FILE) {
+        look_at(w, r->place, r->name);
+        if (r->answer ==
+            BANK_OK) { /* It is there now, and was refused: the other directory, or it came late. */
+            sftp_visit_answer(r, BANK_DOUBT,
+                              "the rename was refused and the file is there: it is looked at again");
+        }
+    }
+}
+
+static void do_sync(struct sftp_visit *w)
+{
+    const char *const dirs[] = {w->staging, w->drop};
+    enum sftp_status statuses[2] = {SFTP_BROKEN, SFTP_BROKEN};
+    (void)sftp_flush_dirs(w->s, dirs, 2, statuses);
+    for (size_t i = 0; i < 2; i++) {
+        enum sftp_status status = w->s->is_broken ? SFTP_BROKEN : sftp_visit_judge_flush(w, statuses[i]);
+        if (status != SFTP_OK) {
+            sftp_visit_say(w, BANK_DOUBT, status, "flushing", dirs[i]);
+            return;
+        }
+    }
+    w->request->answer = BANK_OK;
+}
+
+static void do_remove(struct sftp_visit *w)
+{
+    struct bank_request *r = w->request;
+    char path[SFTP_VISIT_PATH_SIZE];
+    sftp_visit_path(w, r->place, r->name, path);
+    enum sftp_status status = sftp_remove(w->s, path);
+    if (status == SFTP_OK) {
+        r->answer = BANK_OK;
+        return;
+    }
+    sftp_visit_say(w, answer_for(status), status, "removing a file in", sftp_visit_dir(w, r->place));
+    if (status == SFTP_NO_SUCH_FILE) {
+        look_at(w, r->place, r->name);
+        if (r->answer == BANK_OK) {
+            sftp_visit_answer(r, BANK_DOUBT,
+                              "the file to remove came between two looks: it is looked at again");
+        }
+    }
+}
+
+static void list_take(void *arg, struct span name, bool is_dir)
+{
+    struct sftp_visit *w = arg;
+    w->request->is_cut = ++w->seen_count > BANK_VISITS_MAX;
+    if (!is_dir) {
+        bank_list_add(w->request, name);
+    }
+}
+
+static void do_list(struct sftp_visit *w)
+{
+    struct bank_request *r = w->request;
+    struct sftp_handle h;
+    enum sftp_status status = sftp_open_dir(w->s, sftp_visit_dir(w, r->place), &h);
+    if (status == SFTP_OK) {
+        bank_list_begin(r);
+        while (!r->is_cut && (status = sftp_read_dir(w->s, &h, list_take, w)) == SFTP_OK) {
+        }
+        if (sftp_close(w->s, &h) == SFTP_BROKEN) {
+            status = SFTP_BROKEN;
+        }
+    }
+    if (status != SFTP_OK && status != SFTP_EOF) {
+        bank_list_drop(r);
+        sftp_visit_say(w, BANK_FAILED, status, "listing", sftp_visit_dir(w, r->place));
+        return;
+    }
+    bank_list_end(r);
+    r->answer = BANK_OK;
+}
+
+static void do_read(struct sftp_visit *w)
+{
+    struct bank_request *r = w->request;
+    char path[SFTP_VISIT_PATH_SIZE];
+    struct sftp_handle h;
+    size_t wanted = bank_read_max(r);
+    size_t got = 0;
+    sftp_visit_path(w, r->place, r->name, path);
+    enum sftp_status status = sftp_open(w->s, path, &h);
+    if (status == SFTP_OK) {
+        uint8_t *room = bytes_extend(&r->content, wanted + 1);
+        status = sftp_read(w->s, &h, r->from, room, wanted + 1, &got);
+        r->content.n = got < wanted ? got : wanted;
+        enum sftp_status closed = sftp_close(w->s, &h);
+        status = status == SFTP_OK ? closed : status;
+    }
+    if (status != SFTP_OK) { /* "No such file" may be the directory: the next look tells. */
+        bytes_release(&r->content);
+        sftp_visit_say(w, BANK_FAILED, status, "reading a file in", sftp_visit_dir(w, r->place));
+        return;
+    }
+    r->is_cut = got > wanted;
+    r->answer = BANK_OK;
+}
+
+/* --- One request ----------------------------------------------------------------------------------------- */
+
+static bool is_file_name(const char *name)
+{
+    return name[0] != '\0' && strchr(name, '/') == NULL && strcmp(name, ".") != 0 && strcmp(name, "..") != 0;
+}
+
+static bool take_dir(struct sftp_visit *w, struct span dir, const char *key, char *out)
+{
+    if (dir.n == 0 || dir.n > PATH_SIZE_MAX || memchr(dir.p, 0, dir.n) != NULL) {
+        w->request->answer = BANK_FAILED;
+        (void)snprintf(w->request->text, sizeof w->request->text,
+                       "the endpoint's %s is missing or no path: correct the endpoint", key);
+        return false;
+    }
+    (void)span_cstr(dir, out, PATH_SIZE_MAX + 1);
+    return true;
+}
+
+void sftp_work(struct bank_request *r, struct sftp *s)
+{
+    struct sftp_visit w = {.request = r, .s = s};
+    r->text[0] = '\0';
+    r->size_bytes = 0;
+    r->answer = BANK_DOUBT;
+    CHECK(is_file_name(r->name));
+    CHECK_IMPLIES(r->op == BANK_RENAME, is_file_name(r->to_name));
+    const struct bank_dirs dirs = bank_dirs_of(r);
+    if (!take_dir(&w, dirs.staging, dirs.staging_key, w.staging) ||
+        !take_dir(&w, dirs.drop, dirs.drop_key, w.drop)) {
+        return;
+    }
+    switch (r->op) {
+    case BANK_CREATE:
+    case BANK_WRITE:
+        sftp_visit_create(&w);
+        break;
+    case BANK_STAT:
+        look_at(&w, r->place, r->name);
+        break;
+    case BANK_RENAME:
+        do_rename(&w);
+        break;
+    case BANK_SYNC:
+        do_sync(&w);
+        break;
+    case BANK_REMOVE:
+        do_remove(&w);
+        break;
+    case BANK_PROBE:
+        sftp_visit_probe(&w);
+        break;
+    case BANK_LIST:
+        do_list(&w);
+        break;
+    case BANK_READ:
+        do_read(&w);
+        break;
+    case BANK_KEYS:    /* Asked before there is a connection to work on (sftp.c). */
+    case BANK_ENCRYPT: /* Not asked of an endpoint (carrier.c). */
+    case BANK_UNPACK:
+    case BANK_OPS:
+        break;
+    }
+    if (s->is_broken) { /* Whatever came before it broke. */
+        r->answer = r->answer == BANK_OK ? BANK_OK : BANK_DOUBT;
+    }
+}

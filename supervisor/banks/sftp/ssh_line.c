@@ -1,0 +1,277 @@
+#include <fcntl.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <libssh/libssh.h>
+
+#include "proto/base/mem.h"
+#include "supervisor/base/memory.h"
+#include "supervisor/banks/common/proxy.h"
+#include "supervisor/banks/sftp/ssh_login.h"
+#include "supervisor/banks/common/tcp_connect.h"
+
+#define CHANNEL_WRITE_BYTES (32u << 10)
+
+/* --- Waiting ----------------------------------------------------------------------- */
+
+bool ssh_line_wait(struct ssh_line *l)
+{
+    uint64_t now = tcp_now_ms();
+    struct pollfd p = {.fd = l->fd, .events = POLLIN};
+    if (now >= l->deadline_ms) {
+        return false;
+    }
+    if ((ssh_get_poll_flags(l->session) & SSH_WRITE_PENDING) != 0) {
+        p.events |= POLLOUT;
+    }
+    uint64_t left = l->deadline_ms - now;
+    bool is_long = left > SSH_KEEP_ALIVE_MS;
+    int ready = poll(&p, 1, (int)(is_long ? SSH_KEEP_ALIVE_MS : left));
+    /* A firewall or a proxy may forget a line on which nothing moves, as while a server writes a
+     * large file to its disk. */
+    if (ready == 0 && is_long && l->channel != NULL) {
+        (void)ssh_send_ignore(l->session, "");
+    }
+    return true;
+}
+
+/* What libssh or the server says, as one printable line. */
+static void error_text(const struct ssh_line *l, char *out, size_t size)
+{
+    (void)snprintf(out, size, "%s", ssh_get_error(l->session));
+    for (char *p = out; *p != '\0'; p++) {
+        *p = *p >= ' ' && *p <= '~' ? *p : '?';
+    }
+}
+
+bool ssh_login_failed(const struct ssh_login *g, const char *what, const char *advice)
+{
+    char said[128];
+    bool is_late = tcp_now_ms() >= g->line->deadline_ms;
+    error_text(g->line, said, sizeof said);
+    (void)snprintf(g->why, g->why_size, "%s at %s: %s: %s", what, g->where,
+                   is_late ? "no answer within connect_timeout" : said, advice);
+    return false;
+}
+
+/* --- Opening ------------------------------------------------------------------------------- */
+
+static bool set_options(const struct ssh_login *g, const char *only)
+{
+    ssh_session session = g->line->session;
+    int no = 0;
+    char host[HOST_SIZE_MAX + 1];
+    char user[USER_SIZE_MAX + 1];
+    unsigned port = g->settings->port;
+
+    (void)span_cstr(g->settings->host, host, sizeof host);
+    (void)span_cstr(g->settings->user, user, sizeof user);
+    g->line->fd_of_ssh = fcntl(g->line->fd, F_DUPFD_CLOEXEC, 0);
+    if (g->line->fd_of_ssh < 0 || ssh_options_set(session, SSH_OPTIONS_PROCESS_CONFIG, &no) != 0 ||
+        ssh_options_set(session, SSH_OPTIONS_HOST, host) != 0 ||
+        ssh_options_set(session, SSH_OPTIONS_PORT, &port) != 0 ||
+        ssh_options_set(session, SSH_OPTIONS_USER, user) != 0 ||
+        ssh_options_set(session, SSH_OPTIONS_KNOWNHOSTS, "/dev/null") != 0 ||
+        ssh_options_set(session, SSH_OPTIONS_GLOBAL_KNOWNHOSTS, "/dev/null") != 0 ||
+        ssh_options_set(session, SSH_OPTIONS_FD, &g->line->fd_of_ssh) != 0) {
+        return ssh_login_failed(g, "preparing the connection", "correct host, port or user of the endpoint");
+    }
+    ssh_set_blocking(session, 0);
+    return ssh_login_set_methods(g, only);
+}
+
+static bool shake_hands(const struct ssh_login *g)
+{
+    int result;
+    do {
+        result = ssh_connect(g->line->session);
+    } while (result == SSH_AGAIN && ssh_line_wait(g->line));
+    return result == SSH_OK ||
+           ssh_login_failed(g, "agreeing on SSH",
+                            "is it an SSH server? methods that are too old must be named under legacy");
+}
+
+/* Connected and agreed on methods, nothing more. NULL with why. */
+static struct ssh_line *line_begin(struct ssh_login *g, const char *only)
+{
+    const struct sftp_settings *s = g->settings;
+    struct ssh_line *l = mem_zalloc(1, sizeof *l);
+    g->line = l;
+    (void)snprintf(g->where, sizeof g->where, "%.*s port %u", tcp_shown(s->host), (const char *)s->host.p,
+                   (unsigned)s->port);
+    l->fd_of_ssh = -1;
+    l->deadline_ms = tcp_now_ms() + (uint64_t)s->connect_timeout_ms;
+    l->request_timeout_ms = (uint64_t)s->request_timeout_ms;
+    l->fd = proxy_connect(s, g->node, l->deadline_ms, g->why, g->why_size);
+    if (l->fd < 0) {
+        mem_free(l);
+        g->line = NULL;
+        return NULL;
+    }
+    l->session = ssh_new();
+    mem_require(l->session != NULL);
+    if (!set_options(g, only) || !shake_hands(g)) {
+        ssh_line_close(l);
+        return NULL;
+    }
+    return l;
+}
+
+static bool open_channel(const struct ssh_login *g)
+{
+    struct ssh_line *l = g->line;
+    int result = SSH_ERROR;
+    l->channel = ssh_channel_new(l->session);
+    if (l->channel != NULL) {
+        do {
+            result = ssh_channel_open_session(l->channel);
+        } while (result == SSH_AGAIN && ssh_line_wait(l));
+    }
+    if (result == SSH_OK) {
+        do {
+            result = ssh_channel_request_subsystem(l->channel, "sftp");
+        } while (result == SSH_AGAIN && ssh_line_wait(l));
+    }
+    return result == SSH_OK || ssh_login_failed(g, "asking for sftp", "is this user allowed to use SFTP?");
+}
+
+struct ssh_line *ssh_line_open(const struct sftp_settings *s, const struct bank_node *node, char *why,
+                               size_t why_size)
+{
+    struct ssh_login g = {.settings = s, .node = node, .why = why, .why_size = why_size};
+    if (s->host_keys_count == 0) {
+        (void)snprintf(why, why_size,
+                       "the endpoint has no host_keys, so that nobody knows its server: 'shardgate endpoints "
+                       "learn-host-key' shows them; compare them with what the bank says, then apply them");
+        return NULL;
+    }
+    struct ssh_line *l = line_begin(&g, NULL);
+    bool is_open = false;
+    if (l != NULL && ssh_login_knows_server(&g)) {
+        memory_wipe_begin();
+        is_open = ssh_login_do(&g);
+        memory_wipe_end();
+        is_open = is_open && open_channel(&g);
+    }
+    if (l != NULL && !is_open) {
+        ssh_line_close(l);
+        return NULL;
+    }
+    return l;
+}
+
+/* --- Learning a server's keys --------------------------------------------------------------- */
+
+bool ssh_line_learn(const struct sftp_settings *s, const struct bank_node *node, struct bytes *out, char *why,
+                    size_t why_size)
+{
+    /* A server shows one key a connection: the one of the type that is asked for. */
+    static const char *const types[] = {"ssh-ed25519", "ecdsa-sha2-nistp256", "ecdsa-sha2-nistp384",
+                                        "ecdsa-sha2-nistp521", "ssh-rsa"};
+    struct ssh_login g = {.settings = s, .node = node, .why = why, .why_size = why_size};
+    size_t before = out->n;
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        struct ssh_line *l = line_begin(&g, types[i]);
+        if (l != NULL) {
+            ssh_login_show_server(&g, out);
+            ssh_line_close(l);
+        } else if (g.line == NULL) {
+            break; /* It can't be reached at all. */
+        }
+    }
+    return out->n > before;
+}
+
+/* --- The stream ------------------------------------------------------------------------------- */
+
+static void line_failed(struct ssh_line *l)
+{
+    char said[96];
+    if (l->why[0] != '\0') {
+        return;
+    }
+    if (tcp_now_ms() >= l->deadline_ms) {
+        (void)snprintf(l->why, sizeof l->why, "no answer within request_timeout");
+        return;
+    }
+    error_text(l, said, sizeof said);
+    (void)snprintf(l->why, sizeof l->why, "the connection ended%s%s", said[0] != '\0' ? ": " : "", said);
+}
+
+static void line_renew(void *impl)
+{
+    struct ssh_line *l = impl;
+    l->deadline_ms = tcp_now_ms() + l->request_timeout_ms;
+}
+
+static bool line_write(void *impl, const void *p, size_t n)
+{
+    struct ssh_line *l = impl;
+    const uint8_t *at = p;
+    line_renew(l);
+    while (n > 0) {
+        uint32_t piece = n < CHANNEL_WRITE_BYTES ? (uint32_t)n : CHANNEL_WRITE_BYTES;
+        int written = ssh_channel_write(l->channel, at, piece);
+        if (written < 0 || (written == 0 && !ssh_line_wait(l))) {
+            line_failed(l);
+            return false;
+        }
+        at += written;
+        n -= (size_t)written;
+    }
+    return true;
+}
+
+static size_t line_read(void *impl, void *p, size_t n)
+{
+    struct ssh_line *l = impl;
+    for (;;) {
+        int got = ssh_channel_read_nonblocking(l->channel, p, (uint32_t)n, 0);
+        if (got > 0) {
+            return (size_t)got;
+        }
+        if (got < 0 || ssh_channel_is_eof(l->channel) || !ssh_line_wait(l)) {
+            line_failed(l);
+            return 0;
+        }
+    }
+}
+
+struct sftp_stream ssh_line_stream(struct ssh_line *l)
+{
+    return (struct sftp_stream){line_write, line_read, l, line_renew};
+}
+
+const char *ssh_line_why(const struct ssh_line *l)
+{
+    return l->why;
+}
+
+/* libssh leaves a socket open that it was given, at least when the line ends in peace. Its
+ * number may be another thread's by now, so it is ours to close only while it stands for the
+ * socket that we hold. */
+static void close_left_over(const struct ssh_line *l)
+{
+    struct stat mine, other;
+    if (l->fd_of_ssh >= 0 && fstat(l->fd, &mine) == 0 && fstat(l->fd_of_ssh, &other) == 0 &&
+        mine.st_dev == other.st_dev && mine.st_ino == other.st_ino) {
+        (void)close(l->fd_of_ssh);
+    }
+}
+
+void ssh_line_close(struct ssh_line *l)
+{
+    if (l->session != NULL) {
+        if (l->channel != NULL) {
+            ssh_channel_free(l->channel); /* Before the session, which would free it, too. */
+        }
+        ssh_disconnect(l->session);
+        ssh_free(l->session);
+    }
+    close_left_over(l);
+    (void)close(l->fd);
+    mem_free(l);
+}

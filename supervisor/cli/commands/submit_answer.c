@@ -1,0 +1,274 @@
+/* The answer of transfers submit. */
+#include "supervisor/cli/commands/submit.h"
+
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/base/mem.h"
+#include "proto/rows.h"
+#include "supervisor/cli/nacha/scratch.h"
+#include "supervisor/cli/verbs.h"
+
+#define LINES_SHOWN 5 /* Of those that have a reason in common. */
+
+/* --- Results, kept until all payments are sent ---------------------------------------- */
+
+struct submit_results {
+    pthread_mutex_t lock;
+    struct spool *parts;
+    bool is_lost; /* A part could not be written. */
+};
+
+struct place {
+    uint64_t offset_bytes;
+    size_t size_bytes;
+};
+
+struct submit_results *submit_results_new(void)
+{
+    struct submit_results *results = mem_zalloc(1, sizeof *results);
+    CHECK(pthread_mutex_init(&results->lock, NULL) == 0);
+    results->parts = scratch_spool_new();
+    return results;
+}
+
+void submit_results_free(struct submit_results *results)
+{
+    CHECK(pthread_mutex_destroy(&results->lock) == 0);
+    spool_free(results->parts);
+    mem_free(results);
+}
+
+/* A part is its rows, each followed by its texts. */
+struct row {
+    struct span id;
+    struct aba shard;
+    size_t line;
+    struct result result;
+};
+
+#define ROW_TEXTS(r)                                                                               \
+    {                                                                                              \
+        &(r)->id, &(r)->result.reason, &(r)->result.note, &(r)->result.window, &(r)->result.stream \
+    }
+
+void submit_report_add(struct submit_report *report, const struct submission *s)
+{
+    struct bytes part = BYTES_NONE;
+    for (size_t i = 0; i < s->list.count; i++) {
+        const struct transfer_item *item = &s->list.items[i];
+        struct row row;
+        memset(&row, 0, sizeof row);
+        row.id = item->transfer.id;
+        row.shard = item->transfer.routing_number;
+        row.line = item->line;
+        row.result = s->results[i];
+        CHECK(row.result.verdict != NOT_SENT);
+        report->counts[row.result.verdict]++;
+        report->has_unpaid |= row.result.state != SUBMIT_STATE_NONE;
+        report->has_reasons |= row.result.reason.n > 0 || row.result.note.n > 0;
+        struct span *texts[] = ROW_TEXTS(&row);
+        bytes_append(&part, &row, sizeof row);
+        for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++) {
+            bytes_append_span(&part, *texts[k]);
+        }
+    }
+    struct submit_results *all = report->results;
+    CHECK(pthread_mutex_lock(&all->lock) == 0);
+    struct place place = {all->is_lost ? 0 : spool_size(all->parts), part.n};
+    all->is_lost = all->is_lost || spool_append(all->parts, span_bytes(&part)) != SG_OK;
+    CHECK(pthread_mutex_unlock(&all->lock) == 0);
+    bytes_append(&report->places, &place, sizeof place);
+    bytes_release(&part);
+}
+
+void submit_report_release(struct submit_report *report)
+{
+    bytes_release(&report->places);
+}
+
+/* Reads the rows of several reports, one after the other. */
+struct listing {
+    const struct cli *cli;
+    struct submit_report *const *reports;
+    size_t count;
+    size_t place_at; /* Of the next part, in reports[0]->places. */
+    struct bytes part;
+    size_t at; /* Of the next row in it. */
+};
+
+static bool read_part(struct listing *l, enum cli_exit *status)
+{
+    struct place place;
+    while (l->count > 0 && l->place_at == l->reports[0]->places.n) {
+        l->reports++;
+        l->count--;
+        l->place_at = 0;
+    }
+    if (l->count == 0) {
+        return false;
+    }
+    const struct submit_results *all = l->reports[0]->results;
+    memcpy(&place, l->reports[0]->places.p + l->place_at, sizeof place);
+    l->place_at += sizeof place;
+    bytes_clear(&l->part);
+    l->at = 0;
+    if (all->is_lost || spool_read(all->parts, place.offset_bytes, bytes_extend(&l->part, place.size_bytes),
+                                   place.size_bytes) != SG_OK) {
+        (void)scratch_fail(l->cli, "it cannot hold the results");
+        *status = cli_fail(
+            l->cli, CLI_UNKNOWN,
+            "the payments were sent, but their results cannot be shown: submit the same input again, "
+            "which pays nothing twice");
+        return false;
+    }
+    return true;
+}
+
+/* The texts of the row are valid until the next call. false: the end, or, with *status, why was said. */
+static bool read_row(struct listing *l, struct row *row, enum cli_exit *status)
+{
+    struct span *texts[] = ROW_TEXTS(row);
+    if (l->at == l->part.n && !read_part(l, status)) {
+        return false;
+    }
+    memcpy(row, l->part.p + l->at, sizeof *row);
+    l->at += sizeof *row;
+    for (size_t k = 0; k < sizeof texts / sizeof texts[0]; k++) {
+        texts[k]->p = l->part.p + l->at;
+        l->at += texts[k]->n;
+    }
+    return true;
+}
+
+static json_t *next_row(void *listing, enum cli_exit *status)
+{
+    struct row row;
+    if (!read_row(listing, &row, status)) {
+        return NULL;
+    }
+    struct transfer_item item = {.line = row.line, .transfer = {.id = row.id, .routing_number = row.shard}};
+    return submission_row(&item, &row.result);
+}
+
+enum cli_exit submit_show(const struct cli *c, const json_t *document, struct submit_report *const *reports,
+                          size_t count)
+{
+    struct listing l = {.cli = c, .reports = reports, .count = count};
+    enum cli_exit status = cli_show_long(c, document, &(struct long_list){"results", next_row, &l}, 1);
+    bytes_release(&l.part);
+    return status;
+}
+
+/* --- Reasons, each once --------------------------------------------------------------- */
+
+/* Print "FILE:LINE: rejected: REASON (2 more: lines 5, 7)" for each reason, and forget them. reasons maps the words
+ * of a reason to an array: how many lines have it, and then the first of those lines. */
+static void print_reasons(const char *path, json_t *reasons)
+{
+    struct bytes out = BYTES_NONE;
+    const char *words;
+    json_t *lines;
+    json_object_foreach(reasons, words, lines)
+    {
+        json_int_t more = json_integer_value(json_array_get(lines, 0)) - 1;
+        table_clean(span_str(path), &out);
+        bytes_printf(&out, ":%" JSON_INTEGER_FORMAT ": %s", json_integer_value(json_array_get(lines, 1)),
+                     words);
+        if (more > 0) {
+            bytes_printf(&out, " (%" JSON_INTEGER_FORMAT " more: line%s", more, more == 1 ? "" : "s");
+        }
+        for (size_t i = 2; i < json_array_size(lines); i++) {
+            bytes_printf(&out, "%s %" JSON_INTEGER_FORMAT, i == 2 ? "" : ",",
+                         json_integer_value(json_array_get(lines, i)));
+        }
+        bytes_printf(&out, "%s%s\n", more > LINES_SHOWN ? ", ..." : "", more > 0 ? ")" : "");
+    }
+    cli_write(span_bytes(&out));
+    bytes_release(&out);
+    CHECK(json_object_clear(reasons) == 0);
+}
+
+static void add_reason(json_t *reasons, const char *label, struct span text, size_t line)
+{
+    struct bytes words = BYTES_NONE;
+    if (text.n == 0) {
+        return;
+    }
+    bytes_printf(&words, "%s: ", label);
+    table_clean(text, &words);
+    bytes_append(&words, "", 1);
+    json_t *lines = json_object_get(reasons, (const char *)words.p);
+    if (lines == NULL) {
+        lines = json_pack("[i]", 0);
+        CHECK(json_object_set_new(reasons, (const char *)words.p, lines) == 0);
+    }
+    json_t *count = json_array_get(lines, 0);
+    CHECK(json_integer_set(count, json_integer_value(count) + 1) == 0);
+    if (json_array_size(lines) < 2 + LINES_SHOWN) {
+        CHECK(json_array_append_new(lines, json_integer((json_int_t)line)) == 0);
+    }
+    bytes_release(&words);
+}
+
+enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submit_report *report)
+{
+    if (!report->has_reasons) {
+        return CLI_DONE;
+    }
+    struct listing l = {.cli = c, .reports = &report, .count = 1};
+    enum cli_exit status = CLI_DONE;
+    struct row row;
+    json_t *reasons = json_object();
+    while (read_row(&l, &row, &status)) {
+        const struct result *r = &row.result;
+        const char *label = r->held                         ? transfer_state_name(TRANSFER_HELD)
+                            : r->state != SUBMIT_STATE_NONE ? submit_state_name(r->state)
+                                                            : verdict_name(r->verdict);
+        add_reason(reasons, label, r->reason, row.line);
+        add_reason(reasons, "note", r->note, row.line);
+        if (json_object_size(reasons) >= SUBMIT_REASONS_MAX) {
+            print_reasons(path, reasons);
+        }
+    }
+    print_reasons(path, reasons);
+    json_decref(reasons);
+    bytes_release(&l.part);
+    return status;
+}
+
+/* --- Totals --------------------------------------------------------------------------- */
+
+void submit_total(const size_t counts[VERDICTS])
+{
+    (void)printf("%zu accepted, %zu folded, %zu rejected", counts[ACCEPTED], counts[FOLDED],
+                 counts[REJECTED]);
+    for (unsigned v = REJECTED + 1; v < VERDICTS; v++) {
+        if (counts[v] > 0) {
+            (void)printf(", %zu %s", counts[v], verdict_name((enum verdict)v));
+        }
+    }
+    (void)printf("\n");
+}
+
+enum cli_exit submit_status(const struct cli *c, const size_t counts[VERDICTS], bool has_unpaid)
+{
+    if (counts[UNKNOWN] > 0) {
+        return cli_fail(
+            c, CLI_UNKNOWN,
+            "%zu may or may not have been accepted: submit the same again, what was accepted folds",
+            counts[UNKNOWN] + counts[UNAVAILABLE]);
+    }
+    if (counts[REFUSED] > 0) { /* Submitting again changes nothing until the reason is gone. */
+        return cli_fail(c, CLI_REFUSED,
+                        "%zu were refused, and nothing was done with them: the reason stands above",
+                        counts[REFUSED]);
+    }
+    if (counts[UNAVAILABLE] > 0) {
+        return cli_fail(c, CLI_UNREACHED,
+                        "%zu were not accepted, because no leader could take them: submit them again",
+                        counts[UNAVAILABLE]);
+    }
+    return counts[REJECTED] > 0 || has_unpaid ? CLI_FAILED : CLI_DONE;
+}

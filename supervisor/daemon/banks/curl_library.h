@@ -1,9 +1,0 @@
-/* libcurl as a whole, for everybody here who uses it. */
-#ifndef SUPERVISOR_DAEMON_BANKS_CURL_LIBRARY_H
-#define SUPERVISOR_DAEMON_BANKS_CURL_LIBRARY_H
-
-/* Before its first use; from any thread, any number of times. From then on it has our memory, which is wiped before
- * others get it: passwords are among it. */
-void curl_library_prepare(void);
-
-#endif

@@ -1,0 +1,146 @@
+#include "supervisor/http/api/taking.h"
+
+#include <stdio.h>
+
+#include "proto/base/mem.h"
+#include "proto/level.h"
+#include "shard/ach/format/records.h"
+#include "supervisor/http/http.h"
+#include "supervisor/verbs/views/view.h"
+
+static void release(void *work)
+{
+    struct http_taking *t = work;
+    bytes_release(&t->text);
+    json_decref(t->findings);
+    ach_submission_release(&t->payments);
+}
+
+void http_taking_init(struct http_visit *v, struct http_taking *t)
+{
+    *t = (struct http_taking){.findings = json_array()};
+    v->work = t;
+    v->release = release;
+}
+
+void http_taking_find(struct http_taking *t, uint64_t line, unsigned column, enum ach_rule rule,
+                      const char *text)
+{
+    view_ach_finding(t->findings,
+                     &(struct ach_finding){.line = line, .column = column, .rule = rule, .text = text});
+}
+
+static void answered(struct http_visit *v, const struct reply *r, size_t number);
+
+static void send_part(struct http_visit *v, struct http_taking *t)
+{
+    struct request part = submission_part(&t->payments.all, t->batch, t->at);
+    t->asked = part.transfers_count;
+    http_ask(v, &part, answered, 0);
+    mem_free(part.transfers);
+}
+
+/* The first payment alone, which has the file's id; then the others. */
+static void answered(struct http_visit *v, const struct reply *r, size_t number)
+{
+    struct http_taking *t = v->work;
+    struct ach_submission *s = &t->payments;
+    (void)number;
+    t->at = submission_take(&s->all, t->batch, t->at, t->asked, r);
+    if (t->batch == &s->first) {
+        if (!ach_submission_goes_on(s, &t->intake, &v->arena)) {
+            t->done(v, t);
+            return;
+        }
+        t->batch = &s->rest;
+        t->at = 0;
+    }
+    if (t->at < t->batch->count && http_now_ms(v) >= t->until_ms) {
+        submission_leave(&s->all, t->batch, t->at,
+                         "not sent, because the others took too long: send the file again");
+        t->at = t->batch->count;
+    }
+    if (t->at < t->batch->count) {
+        send_part(v, t);
+    } else {
+        t->done(v, t);
+    }
+}
+
+/* By which the leader judges. */
+static void judge(struct http_visit *v, const struct reply *r, size_t number)
+{
+    struct http_taking *t = v->work;
+    struct settings s;
+    (void)number;
+    if (r->err != SG_OK) {
+        http_give_reply(v, r);
+        return;
+    }
+    if (!ach_submission_settings(r, &v->arena, &s)) {
+        http_fail(v, SG_UNAVAILABLE, "the shard's leader is of a later version: ask another node");
+        return;
+    }
+    enum sg_err err = ach_intake_payments(&t->intake, &s, &v->arena);
+    if (err == SG_OK && t->look != NULL) {
+        t->look(v, t, &s);
+    }
+    if (err != SG_OK || json_array_size(t->findings) > 0) {
+        t->refused(v, t);
+        return;
+    }
+    if (t->is_dry) {
+        t->done(v, t);
+        return;
+    }
+    ach_submission_begin(&t->payments, &t->intake, t->shard, &v->arena);
+    t->batch = &t->payments.first;
+    send_part(v, t);
+}
+
+void http_taking_begin(struct http_visit *v, struct http_taking *t, struct bytes *text)
+{
+    uint32_t patience_ms = http_options_of(v)->patience_ms;
+    t->until_ms = http_now_ms(v) + (patience_ms != 0 ? patience_ms : HTTP_SUBMIT_MS);
+    t->text = *text;
+    *text = BYTES_NONE;
+    enum sg_err err = ach_intake_open(&t->intake, (struct ach_content){.all = span_bytes(&t->text)},
+                                      t->forgiven, view_ach_finding, t->findings);
+    if (err == SG_OK && t->name.n > 0 && t->intake.destination.n != 0 &&
+        t->intake.destination.n != t->shard.n) {
+        http_taking_find(
+            t, 1, FH_DESTINATION_AT + 1, ACH_RULE_DESTINATION,
+            "the immediate destination is another routing number than the one that its shard key is "
+            "mapped to");
+        err = SG_INVALID;
+    }
+    t->shard = t->intake.destination.n != 0 ? t->intake.destination : t->shard;
+    if (err == SG_OK && t->name.n > 0 && !ach_intake_name(&t->intake, t->name, t->key)) {
+        http_fail(v, SG_INVALID,
+                  "the file's id has up to %d characters, its shard key up to %d, of A-Z a-z 0-9 - _ .",
+                  ACH_INTAKE_NAME_SIZE_MAX, ACH_INTAKE_KEY_SIZE_MAX);
+        return;
+    }
+    if (err == SG_OK && t->shard.n == 0) {
+        http_taking_find(
+            t, 1, FH_DESTINATION_AT + 1, ACH_RULE_DESTINATION,
+            "the immediate destination is no routing number: say with routing_number which one is meant");
+        err = SG_INVALID;
+    }
+    if (err != SG_OK) {
+        t->refused(v, t);
+        return;
+    }
+    if (t->intake.entries_count > HTTP_TRANSFERS_MAX) { /* Each takes much more than its line. */
+        char why[HTTP_DETAIL_SIZE];
+        (void)snprintf(
+            why, sizeof why,
+            "the file has %zu payments, and at most %d may come at once: 'shardgate transfers submit' takes "
+            "it, or put it into the directory of a node's intake",
+            t->intake.entries_count, HTTP_TRANSFERS_MAX);
+        http_fail_large(v, why);
+        return;
+    }
+    const struct request r = {.kind = REQUEST_SHARDS_SETTINGS, .routing_number = t->shard};
+    http_ask(v, &r, judge, 0);
+}

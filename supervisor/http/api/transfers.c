@@ -1,0 +1,183 @@
+/* POST /v1/transfers: payments to their shards, as 'shardgate transfers submit' sends them.
+ *
+ * One that comes alone is answered by the status: 201 when it is accepted, 200 when it folded, a problem when it was not
+ * taken. Of a list, also of one, the document tells of each, and the status is 200 when all were taken, else 207. */
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/base/mem.h"
+#include "supervisor/http/http.h"
+#include "supervisor/http/routes.h"
+#include "supervisor/input/submission.h"
+
+struct posted {
+    struct submission all;
+    struct submit_batch *batches;
+    size_t batches_count;
+    size_t *at;        /* Of each batch: how far it has got, */
+    size_t *asked;     /* and how many were sent last. */
+    size_t next;       /* The batch that begins next. */
+    size_t under_way;  /* Batches that wait for an answer. */
+    uint64_t until_ms; /* Nothing is sent after this: nobody waits for an answer for ever. */
+};
+
+/* --- What became of one ----------------------------------------------------------------------------------- */
+
+/* Its row is the document, whose "state" says so when it folded and was not paid. */
+static void give_one(struct http_visit *v, struct posted *p, json_t *row)
+{
+    const struct result *r = &p->all.results[0];
+    const char *key = transfer_json_key(r->reason);
+    struct http_problem problem = {
+        .status = 422, .code = "rejected", .title = "the payment was not accepted", .more = row};
+    char text[HTTP_DETAIL_SIZE];
+
+    if (r->verdict == ACCEPTED || r->verdict == FOLDED) {
+        http_give_json(v, r->verdict == ACCEPTED ? 201 : 200, row);
+        return;
+    }
+    if (r->verdict == REJECTED && reason_begins(r->reason, REASON_TOO_OLD)) {
+        problem = (struct http_problem){
+            .status = 410, .code = "tooold", .title = "the id was accepted before, long ago", .more = row};
+    } else if (r->verdict == REJECTED && reason_begins(r->reason, REASON_ID_USED)) {
+        problem = (struct http_problem){
+            .status = 409, .code = "conflict", .title = "the id has another payment", .more = row};
+    } else if (r->verdict == REJECTED && key != NULL) {
+        CHECK(json_object_set_new(row, "field", json_string(key)) == 0);
+    } else if (r->verdict == REFUSED) {
+        problem = (struct http_problem){
+            .status = 403, .code = "refused", .title = "nothing was done with it", .more = row};
+    } else if (r->verdict == UNAVAILABLE) {
+        problem = (struct http_problem){
+            .status = 503, .code = "unavailable", .title = "nothing was done: send it again", .more = row};
+    } else if (r->verdict == UNKNOWN) {
+        problem = (struct http_problem){
+            .status = 504,
+            .code = "unknown",
+            .title = "it may or may not have been accepted: send the same again, it folds",
+            .more = row};
+    }
+    http_give_problem(v, &problem, span_cstr(r->reason, text, sizeof text));
+}
+
+/* By the form of what was sent: a program that sends lists, now and then with one payment, reads lists. */
+static bool is_one(const struct http_visit *v, const struct posted *p)
+{
+    const char *type = http_header(v->x, "Content-Type");
+    bool is_json = type != NULL && strcspn(type, "; ") == strlen("application/json"); /* And not jsonl. */
+    return p->all.list.count == 1 && !p->all.list.is_array && is_json;
+}
+
+static void finish(struct http_visit *v, struct posted *p)
+{
+    if (is_one(v, p)) {
+        size_t counts[VERDICTS] = {0};
+        json_t *rows = json_array();
+        submission_rows(&p->all, rows, counts);
+        json_t *row = json_incref(json_array_get(rows, 0));
+        json_decref(rows);
+        give_one(v, p, row);
+    } else {
+        struct bytes text = BYTES_NONE;
+        bool are_taken = submission_text(&p->all, &text) == p->all.list.count;
+        http_give_json_text(v, are_taken ? 200 : 207, &text);
+    }
+}
+
+static void release(void *work)
+{
+    struct posted *p = work;
+    for (size_t i = 0; i < p->batches_count; i++) {
+        arena_release(&p->batches[i].arena);
+    }
+    transfer_list_release(&p->all.list);
+}
+
+/* --- On their way --------------------------------------------------------------------------------------------- */
+
+static void answered(struct http_visit *v, const struct reply *r, size_t number);
+
+static void send_part(struct http_visit *v, struct posted *p, size_t number)
+{
+    struct request part = submission_part(&p->all, &p->batches[number], p->at[number]);
+    p->asked[number] = part.transfers_count;
+    http_ask(v, &part, answered, number);
+    mem_free(part.transfers);
+}
+
+static bool is_late(const struct http_visit *v, const struct posted *p)
+{
+    return http_now_ms(v) >= p->until_ms;
+}
+
+static void leave(struct posted *p, size_t number)
+{
+    submission_leave(&p->all, &p->batches[number], p->at[number],
+                     "not sent, because the others took too long: send it again");
+}
+
+/* The transfers of a routing number go in their order, those of some of them at once. */
+static void go_on(struct http_visit *v, struct posted *p)
+{
+    while (p->next < p->batches_count && is_late(v, p)) {
+        leave(p, p->next++);
+    }
+    while (p->under_way < SUBMIT_SHARDS_INFLIGHT_MAX && p->next < p->batches_count) {
+        p->under_way++;
+        send_part(v, p, p->next++);
+    }
+    if (p->under_way == 0) {
+        finish(v, p);
+    }
+}
+
+static void answered(struct http_visit *v, const struct reply *r, size_t number)
+{
+    struct posted *p = v->work;
+    struct submit_batch *b = &p->batches[number];
+    p->at[number] = submission_take(&p->all, b, p->at[number], p->asked[number], r);
+    if (p->at[number] < b->count && !is_late(v, p)) {
+        send_part(v, p, number);
+        return;
+    }
+    if (p->at[number] < b->count) {
+        leave(p, number);
+    }
+    p->under_way--;
+    go_on(v, p);
+}
+
+/* Of a draft of the IETF: what makes a repeated POST the same one. Here ids do that already. */
+static struct span key_of(const struct http_visit *v)
+{
+    const char *text = http_header(v->x, "Idempotency-Key");
+    struct span key = text == NULL ? SPAN_NONE : span_str(text);
+    bool is_quoted = key.n >= 2 && key.p[0] == '"' && key.p[key.n - 1] == '"';
+    return is_quoted ? span_of(key.p + 1, key.n - 2) : key;
+}
+
+void http_run_submit(struct http_visit *v)
+{
+    const struct transfer_usual usual = {.id = key_of(v), .count_max = HTTP_TRANSFERS_MAX};
+    uint32_t patience_ms = http_options_of(v)->patience_ms;
+    struct posted *p = arena_alloc(&v->arena, sizeof *p);
+    char why[256];
+
+    v->work = p;
+    v->release = release;
+    enum sg_err err =
+        transfer_json_parse(span_bytes(&v->x->body), &usual, &v->arena, &p->all.list, why, sizeof why);
+    if (err == SG_TOOBIG) {
+        http_fail_large(v, why);
+        return;
+    }
+    if (err != SG_OK) {
+        http_fail(v, err, "%s", why);
+        return;
+    }
+    p->until_ms = http_now_ms(v) + (patience_ms != 0 ? patience_ms : HTTP_SUBMIT_MS);
+    submission_group(&p->all, &v->arena, &p->batches, &p->batches_count);
+    p->at = arena_array(&v->arena, p->batches_count, sizeof *p->at);
+    p->asked = arena_array(&v->arena, p->batches_count, sizeof *p->asked);
+    go_on(v, p);
+}

@@ -1,0 +1,562 @@
+#include "supervisor/http/http.h"
+
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "proto/base/mem.h"
+#include "supervisor/base/address.h"
+#include "proto/settings/token.h"
+#include "proto/traceparent.h"
+#include "supervisor/http/routes.h"
+#include "supervisor/http/ui/session.h"
+#include "supervisor/net/tls.h"
+#include "supervisor/net/uv_loop.h"
+
+/* What the node is asked for a visit; on one of both loops at a time. */
+struct question {
+    struct task task;
+    struct question *next;                 /* At home, until its turn. */
+    struct question *next_open, **at_open; /* On the port's loop. */
+    struct http *http;
+    struct http_visit *visit;
+    enum request_kind kind;
+    char who[CALLER_SIZE], from[ADDRESS_SIZE_MAX + 1];
+    char payer[CALLER_SIZE]; /* Who has it under way: a name, or without one a connection. */
+    struct share *share;     /* While the node has it; else NULL. */
+    struct bytes request, reply;
+    void (*done)(struct http_visit *v, const struct reply *r, size_t number);
+    size_t number;
+};
+
+struct http {
+    struct http_options options;
+    struct uvloop *u;
+    struct loop *loop;
+    struct http_port *port;
+    bool is_sealed;  /* Under TLS. */
+    bool is_private; /* Only this machine reaches it. */
+    bool has_begun;
+    bool is_leaving;
+    struct task leave, give_up;
+    size_t visits_count;
+    struct question *open; /* All that have no answer yet. */
+    struct sessions sessions;
+    /* On the loop of the node. */
+    struct question *head, **tail;
+    struct task drain;
+};
+
+/* --- To the node and back ---------------------------------------------------------------------------- */
+
+static void question_free(struct question *q)
+{
+    *q->at_open = q->next_open;
+    if (q->next_open != NULL) {
+        q->next_open->at_open = q->at_open;
+    }
+    bytes_release(&q->request);
+    bytes_release(&q->reply);
+    mem_free(q);
+}
+
+static void on_answered(struct task *t)
+{
+    struct question *q = CONTAINER_OF(t, struct question, task);
+    struct arena a = ARENA_INIT;
+    struct reply r;
+    if (reply_decode(span_bytes(&q->reply), &a, &r) != SG_OK) {
+        r = (struct reply){.err = SG_UNKNOWN, .text = span_str("the node's answer could not be read")};
+    }
+    q->done(q->visit, &r, q->number);
+    arena_release(&a);
+    question_free(q);
+}
+
+static void question_end(struct question *q)
+{
+    if (q->share != NULL) {
+        share_leave(q->share);
+        q->share = NULL;
+    }
+    q->task.run = on_answered;
+    loop_post(q->http->loop, &q->task);
+}
+
+static void on_reply(void *token, struct bytes *reply)
+{
+    struct question *q = token;
+    q->reply = *reply;
+    *reply = BYTES_NONE;
+    if (q->share != NULL) {
+        share_end(q->share);
+    }
+    question_end(q);
+}
+
+/* Is his token good, if he has shown one, and does he ask too often? */
+static void log_in(struct question *q)
+{
+    const struct http_options *o = &q->http->options;
+    struct token shown;
+    char why[256] = "";
+    struct reply r = {.text = SPAN_NONE};
+    if (token_of_caller(q->who, &shown)) {
+        r.err = o->login(o->impl, q->who, why, sizeof why);
+    }
+    if (r.err == SG_OK) {
+        r.retry_after_ms = shares_wait_ms(o->shares, q->who[0] != '\0' ? q->who : q->from,
+                                          loop_now_ms(o->home), why, sizeof why);
+        r.err = r.retry_after_ms > 0 ? SG_BUSY : SG_OK;
+    }
+    r.text = span_str(why);
+    reply_encode(&r, &q->reply);
+    question_end(q);
+}
+
+/* Whether a node is up is asked most when it has most to do, and costs next to nothing: one a connection, at most. */
+static void question_begin(struct question *q)
+{
+    const struct http_options *o = &q->http->options;
+    if (q->kind == REQUEST_LOGIN) {
+        log_in(q);
+        return;
+    }
+    if (q->kind != REQUEST_PING) {
+        q->share = share_join(o->shares, q->payer);
+    }
+    if (q->share == NULL || share_begin(q->share)) {
+        o->request(o->impl, q->who, q->from, span_bytes(&q->request), on_reply, q);
+        return;
+    }
+    const struct reply busy = {
+        .err = SG_BUSY,
+        .text =
+            span_str("this node has as many requests as it can hold; repeat shortly or ask another node")};
+    reply_encode(&busy, &q->reply);
+    question_end(q);
+}
+
+/* A crowd of them stops nothing else of this loop. */
+static void on_drain(struct task *t)
+{
+    struct http *h = CONTAINER_OF(t, struct http, drain);
+    size_t taken_bytes = 0;
+    for (unsigned i = 0; i < REQUESTS_TURN_MAX && taken_bytes < REQUESTS_TURN_BYTES && h->head != NULL; i++) {
+        struct question *q = h->head;
+        taken_bytes += q->request.n;
+        h->head = q->next;
+        h->tail = h->head == NULL ? &h->head : h->tail;
+        question_begin(q);
+    }
+    if (h->head != NULL) {
+        loop_after(h->options.home, t, 0);
+    }
+}
+
+static void on_asked(struct task *t)
+{
+    struct question *q = CONTAINER_OF(t, struct question, task);
+    struct http *h = q->http;
+    *h->tail = q;
+    h->tail = &q->next;
+    if (!h->drain.armed) {
+        loop_defer(h->options.home, &h->drain);
+    }
+}
+
+/* With the trace that the visit belongs to, if its sender has told of one. */
+static void ask_traced(struct http_visit *v, const struct request *r, struct bytes *out)
+{
+    struct request traced = *r;
+    const char *traceparent = http_header(v->x, ARG_TRACEPARENT);
+    uint8_t trace[TRACE_SIZE];
+    if (traceparent == NULL || r->args_count == REQUEST_ARGS_MAX ||
+        !traceparent_read(span_str(traceparent), trace)) {
+        request_encode(r, out);
+        return;
+    }
+    traced.args = arena_array(&v->arena, r->args_count + 1, sizeof *traced.args);
+    for (size_t i = 0; i < r->args_count; i++) {
+        traced.args[i] = r->args[i];
+    }
+    traced.args[traced.args_count++] = (struct request_arg){span_str(ARG_TRACEPARENT), span_str(traceparent)};
+    request_encode(&traced, out);
+}
+
+void http_ask(struct http_visit *v, const struct request *r,
+              void (*done)(struct http_visit *v, const struct reply *r, size_t number), size_t number)
+{
+    struct question *q = mem_zalloc(1, sizeof *q);
+    q->http = v->http;
+    q->visit = v;
+    q->done = done;
+    q->number = number;
+    q->kind = r->kind;
+    (void)snprintf(q->who, sizeof q->who, "%s", v->who);
+    (void)snprintf(q->payer, sizeof q->payer, "%s", v->who);
+    if (v->who[0] == '\0') {
+        (void)snprintf(q->payer, sizeof q->payer, "connection %llu", (unsigned long long)v->x->line);
+    }
+    (void)snprintf(q->from, sizeof q->from, "%s", v->x->from);
+    ask_traced(v, r, &q->request);
+    q->next_open = v->http->open;
+    q->at_open = &v->http->open;
+    if (q->next_open != NULL) {
+        q->next_open->at_open = &q->next_open;
+    }
+    v->http->open = q;
+    if (v->has_session && !sessions_has(&v->http->sessions, &v->session, http_now_ms(v))) {
+        const struct reply over = {.err = SG_REFUSED,
+                                   .text = span_str("the session has ended: sign in again")};
+        reply_encode(&over, &q->reply); /* A stream may have stood all the while. */
+        question_end(q);
+        return;
+    }
+    q->task.run = on_asked;
+    loop_post(v->http->options.home, &q->task);
+}
+
+const struct http_options *http_options_of(const struct http_visit *v)
+{
+    return &v->http->options;
+}
+
+struct loop *http_loop(const struct http_visit *v)
+{
+    return v->http->loop;
+}
+
+uint64_t http_now_ms(const struct http_visit *v)
+{
+    return loop_now_ms(v->http->loop);
+}
+
+struct sessions *http_sessions(const struct http_visit *v)
+{
+    return &v->http->sessions;
+}
+
+bool http_is_secret(const struct http_visit *v, bool *is_sealed)
+{
+    *is_sealed = v->http->is_sealed;
+    return v->http->is_sealed || v->http->is_private;
+}
+
+/* --- Who may come in ------------------------------------------------------------------------------------ */
+
+static const struct http_problem nobody = {.status = 401, .code = "unauthenticated", .title = "nobody known"};
+
+/* A person is shown where to sign in. */
+static void refuse_stranger(struct http_visit *v, const char *why)
+{
+    if (v->route->is_page) {
+        http_send_to_login(v);
+    } else {
+        http_give_problem(v, &nobody, why);
+    }
+}
+
+static void logged_in(struct http_visit *v, const struct reply *r, size_t number)
+{
+    char why[256];
+    (void)number;
+    if (r->err == SG_OK) {
+        http_go_on(v->x);
+    } else if (r->err == SG_REFUSED) {
+        refuse_stranger(v, span_cstr(r->text, why, sizeof why));
+    } else {
+        http_give_reply(v, r);
+    }
+}
+
+/* By a token, if he shows one, or a page's reader by that of his session; else by his certificate. Who makes up a token,
+ * or asks too often, gets no further than here: nothing of what he sends is read. Whether a node is up anybody may ask, as often as he likes. */
+static void recognise(struct http_visit *v)
+{
+    const struct request login = {.kind = REQUEST_LOGIN};
+    const char *shown = v->route->is_open ? NULL : http_header(v->x, "Authorization");
+    struct token token;
+
+    (void)snprintf(v->who, sizeof v->who, "%s", v->x->who);
+    if (shown == NULL && v->route->is_page && !v->route->is_open && http_take_session(v)) {
+        v->x->waits = true;
+        http_ask(v, &login, logged_in, 0);
+    } else if (shown == NULL && v->who[0] == '\0' && v->http->is_sealed && !v->route->is_open) {
+        refuse_stranger(v, "who asks must show a certificate or a token");
+    } else if (shown == NULL) {
+        v->x->waits = !v->route->is_open && v->http->options.shares->per_second > 0;
+        if (v->x->waits) {
+            http_ask(v, &login, logged_in, 0);
+        }
+    } else if (!v->http->is_sealed && !v->http->is_private) {
+        http_fail(
+            v, SG_REFUSED,
+            "a token is not taken in clear from other machines, as who listens could use it: revoke this "
+            "one, and give the node's file the key tls");
+    } else if (strncasecmp(shown, "Bearer ", 7) != 0 || !token_read(span_str(shown + 7), &token)) {
+        http_give_problem(v, &nobody,
+                          "what was shown is no token: 'shardgate tokens create' makes one, to be sent as "
+                          "'Authorization: Bearer TOKEN'");
+    } else {
+        (void)token_caller(&token, v->who);
+        v->x->waits = true;
+        http_ask(v, &login, logged_in, 0);
+    }
+}
+
+/* Return true if a Host header is a numeric address, or a name that the node's file gives this node. */
+static bool is_own_host(const struct http *h, const char *host)
+{
+    const char *const addresses[] = {"tcp://localhost:1", h->options.address, h->options.advertised};
+    size_t n = strcspn(host, ":");
+    bool is_own = host[0] == '[' || strspn(host, "0123456789.") >= n;
+    for (size_t i = 0; i < sizeof addresses / sizeof addresses[0] && !is_own; i++) {
+        struct net_address a;
+        is_own = addresses[i] != NULL && net_address_parse(addresses[i], &a) && strlen(a.host) == n &&
+                 strncasecmp(host, a.host, n) == 0;
+    }
+    return is_own;
+}
+
+/* Pages have forms; a browser says of each from which site it comes. */
+static bool is_own_form(const struct http_visit *v, const char *origin, const char *host)
+{
+    const char *from = strstr(origin, "://");
+    return v->route->is_page && host != NULL && from != NULL && strcasecmp(from + 3, host) == 0;
+}
+
+/* In clear nobody says who he is, and a browser that reaches this node asks for any page that it is shown: one of a
+ * stranger's, whose name leads here, would read payments and make some. */
+static bool is_strange_page(const struct http_visit *v)
+{
+    const char *host = http_header(v->x, "Host");
+    const char *origin = strcmp(v->x->method, "GET") == 0 ? NULL : http_header(v->x, "Origin");
+    return (origin != NULL && !is_own_form(v, origin, host)) ||
+           (!v->http->is_sealed && host != NULL && !is_own_host(v->http, host));
+}
+
+/* What has a body says of which type it is, none that a form of a browser can have. Clients of achgateway say what they
+ * like: of a browser's pages is_strange_page() keeps them apart. */
+static bool is_of_type(const struct http_visit *v)
+{
+    if (v->route->takes != NULL && strcmp(v->route->takes, HTTP_ANY_TYPE) == 0) {
+        return true;
+    }
+    const char *type = http_header(v->x, "Content-Type");
+    if (type == NULL) {
+        return !v->x->has_body;
+    }
+    const char *const known[] = {http_route_type(v->route), "application/jsonl", "application/x-ndjson"};
+    size_t count = v->route->takes == NULL ? 3 : 1;
+    size_t n = strcspn(type, "; ");
+    for (size_t i = 0; i < count; i++) {
+        if (n == strlen(known[i]) && strncasecmp(type, known[i], n) == 0) {
+            return true;
+        }
+    }
+    return !v->x->has_body;
+}
+
+/* By gzip, say: nobody here unpacks it. */
+static bool is_packed(const struct http_visit *v)
+{
+    const char *how = http_header(v->x, "Content-Encoding");
+    return how != NULL && strcasecmp(how, "identity") != 0;
+}
+
+static void refuse_size(struct http_visit *v)
+{
+    char why[128];
+    (void)snprintf(why, sizeof why, "the content is larger than %zu bytes: send it in parts",
+                   v->route->body_max_bytes);
+    http_fail_large(v, why);
+}
+
+static size_t on_head(void *impl, struct http_exchange *x)
+{
+    struct http *h = impl;
+    struct http_visit *v = mem_zalloc(1, sizeof *v);
+    const struct http_problem type = {.status = 415, .code = "type", .title = "not this type of content"};
+    struct http_problem method = {.status = 405, .code = "method", .title = "not by this method"};
+    const char *malformed = "";
+    char why[256];
+
+    *v = (struct http_visit){.http = h, .x = x, .arena = ARENA_INIT};
+    x->owner = v;
+    h->visits_count++;
+    if (h->is_leaving) {
+        http_fail(v, SG_STOPPED, "this node is ending: ask another one");
+        return 0;
+    }
+    if (!http_target_read(span_str(x->target), &v->arena, &v->target, &malformed)) {
+        http_fail(v, SG_INVALID, "%s", malformed);
+        return 0;
+    }
+    enum sg_err err = http_route_find(v, &method.allow, why, sizeof why);
+    if (err == SG_UNSUPPORTED) {
+        http_give_problem(v, &method, why);
+    } else if (err != SG_OK) {
+        http_fail(v, err, "%s", why);
+    } else if (is_strange_page(v)) {
+        http_fail(v, SG_REFUSED, "a page of another site may not ask this node: name it by its address");
+    } else if (!is_of_type(v)) {
+        (void)snprintf(why, sizeof why, "the header 'Content-Type: %s' is expected",
+                       http_route_type(v->route));
+        http_give_problem(v, &type, why);
+    } else if (is_packed(v)) {
+        http_give_problem(v, &type, "the content is taken as it is: send it without 'Content-Encoding'");
+    } else if (x->size_bytes > v->route->body_max_bytes) {
+        refuse_size(v);
+    } else {
+        recognise(v);
+    }
+    return err == SG_OK ? v->route->body_max_bytes : 0;
+}
+
+static void on_request(void *impl, struct http_exchange *x)
+{
+    struct http_visit *v = x->owner;
+    (void)impl;
+    if (x->trouble == 413) {
+        refuse_size(v);
+    } else if (x->trouble != 0) {
+        http_fail(v, SG_BUSY,
+                  "this node holds as much as it can for its callers: repeat shortly, or ask another node");
+    } else {
+        v->route->run(v);
+    }
+}
+
+static void on_drained(void *impl, struct http_exchange *x)
+{
+    struct http_visit *v = x->owner;
+    (void)impl;
+    v->drained(v);
+}
+
+static void end_if_idle(struct http *h)
+{
+    if (h->is_leaving && h->visits_count == 0) {
+        uvloop_stop(h->u);
+    }
+}
+
+static void on_over(void *impl, struct http_exchange *x)
+{
+    struct http *h = impl;
+    struct http_visit *v = x->owner;
+    if (v->release != NULL) {
+        v->release(v->work);
+    }
+    arena_release(&v->arena);
+    mem_free(v);
+    h->visits_count--;
+    end_if_idle(h);
+}
+
+/* --- Life -------------------------------------------------------------------------------------------------- */
+
+enum sg_err http_open(const struct http_options *options, struct http **out, char *why, size_t why_size)
+{
+    struct net_address at;
+    struct http *h = mem_zalloc(1, sizeof *h);
+    h->options = *options;
+    h->is_sealed = options->tls != NULL;
+    h->is_private = net_address_parse(options->address, &at) && net_host_is_loopback(at.host);
+    h->tail = &h->head;
+    h->drain.run = on_drain;
+    h->u = uvloop_new("http");
+    h->loop = uvloop_seam(h->u);
+    const struct http_port_options port = {.loop = h->u,
+                                           .address = options->address,
+                                           .tls = options->tls,
+                                           .cluster = options->cluster,
+                                           .name = options->node,
+                                           .connections_max = options->connections_max,
+                                           .patience_ms = options->patience_ms,
+                                           .head = on_head,
+                                           .request = on_request,
+                                           .drained = on_drained,
+                                           .over = on_over,
+                                           .impl = h};
+    enum sg_err err = http_port_open(&port, &h->port, why, why_size);
+    if (err != SG_OK) {
+        uvloop_free(h->u);
+        mem_free(h);
+        return err;
+    }
+    *out = h;
+    return SG_OK;
+}
+
+void http_begin(struct http *h)
+{
+    h->has_begun = true;
+    uvloop_start(h->u);
+}
+
+struct renewal {
+    struct task task;
+    struct http *http;
+    struct tls_identity *tls;
+};
+
+static void on_renewed(struct task *t)
+{
+    struct renewal *r = CONTAINER_OF(t, struct renewal, task);
+    http_port_identity(r->http->port, r->tls);
+    tls_identity_unref(r->tls);
+    mem_free(r);
+}
+
+void http_identity(struct http *h, struct tls_identity *tls)
+{
+    struct renewal *r = mem_zalloc(1, sizeof *r);
+    *r = (struct renewal){.task = {.run = on_renewed}, .http = h, .tls = tls_identity_ref(tls)};
+    loop_post(h->loop, &r->task);
+}
+
+static void on_give_up(struct task *t)
+{
+    uvloop_stop(CONTAINER_OF(t, struct http, give_up)->u);
+}
+
+/* The node's last answers came before this. */
+static void on_leave(struct task *t)
+{
+    struct http *h = CONTAINER_OF(t, struct http, leave);
+    h->is_leaving = true;
+    h->give_up.run = on_give_up;
+    loop_after(h->loop, &h->give_up, HTTP_LEAVE_MS);
+    end_if_idle(h);
+}
+
+void http_leave(struct http *h)
+{
+    h->leave.run = on_leave;
+    loop_post(h->loop, &h->leave);
+    uvloop_join(h->u);
+    h->has_begun = false;
+}
+
+void http_close(struct http *h)
+{
+    if (h->has_begun) {
+        uvloop_stop(h->u);
+        uvloop_join(h->u);
+    }
+    h->is_leaving = false;
+    uvloop_free(h->u);
+    h->loop = NULL;
+    while (h->open != NULL) {
+        if (h->open->share != NULL) {
+            share_end(h->open->share);
+            share_leave(h->open->share);
+        }
+        question_free(h->open);
+    }
+    http_port_close(h->port);
+    mem_free(h);
+}

@@ -1,0 +1,301 @@
+#include "supervisor/node/cluster/members.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "shardgate/version.h"
+#include "supervisor/node/node_impl.h"
+#include "supervisor/node/cluster/node_keys.h"
+
+/* Silent for this long and linked or not: not counted on. */
+#define MEMBER_SILENT_MS (4ull * NODE_HEARTBEAT_MS)
+
+/* By whom we refused a moment ago (it asks again and again). */
+#define MEMBER_REFUSED_MS 5000
+
+char *node_clean_text(char *text)
+{
+    for (char *p = text; *p != '\0'; p++) {
+        if (*p < 0x20 || *p > 0x7e) {
+            *p = '?';
+        }
+    }
+    return text;
+}
+
+bool member_is_alive(const struct node *n, uint64_t id)
+{
+    const struct node_member *m;
+
+    if (id == n->self->id) {
+        return n->state == NODE_RUNNING;
+    }
+    m = &n->members[id - 1];
+    return m->is_linked && m->heard_ms != 0 && loop_now_ms(n->lanes[0].loop) - m->heard_ms < MEMBER_SILENT_MS;
+}
+
+size_t members_down(const struct node *n)
+{
+    size_t down = 0;
+    for (uint64_t id = node_after(n, 0); id != 0; id = node_after(n, id)) {
+        down += node_is_counted(n, id) && !member_is_alive(n, id);
+    }
+    return down;
+}
+
+bool members_standby_behind(const struct node *n, uint64_t id, uint32_t *out_ms)
+{
+    uint32_t most = 0;
+    for (size_t i = 0; i < n->options.lanes_count; i++) {
+        uint32_t one = atomic_load(&n->lanes[i].behind_ms[id - 1]);
+        most = one > most ? one : most;
+    }
+    *out_ms = most == 0 ? 0 : most - 1;
+    return most != 0;
+}
+
+const char *member_state_name(const struct node *n, uint64_t id)
+{
+    const struct node_member *m = &n->members[id - 1];
+    uint64_t now = loop_now_ms(n->lanes[0].loop);
+    const struct node_settings *row = catalog_model_node(n->model, id);
+
+    if (row != NULL && catalog_is_gone(row)) {
+        return row->stage == NODE_JOINS ? "joins" : "replaced";
+    }
+    if (id == n->self->id) {
+        return n->state == NODE_RUNNING ? "up" : node_state_name(n->state);
+    }
+    if (m->is_linked && m->refusal_sent_ms != 0 && now - m->refusal_sent_ms < MEMBER_REFUSED_MS) {
+        return "refused";
+    }
+    if (!member_is_alive(n, id)) {
+        return "down";
+    }
+    return !m->has_status ? "starting" : m->status.leaving ? "leaving" : "up";
+}
+
+CHECK_STATIC((LANES_MAX & (LANES_MAX - 1)) == 0, "numbers wrap at a power of two");
+
+/* Numbers begin anywhere, in each process anew, and wrap (route.c). A late frame of the process before must not
+ * make those of the next one pass for old: what is far away is of another one. */
+bool member_forward_is_new(struct node_member *m, uint64_t request_id)
+{
+    const uint64_t wrap = UINT64_MAX / LANES_MAX;
+    struct forwards_seen *s = &m->forwards[request_id % LANES_MAX];
+    uint64_t number = request_id / LANES_MAX;
+    uint64_t ahead = (number - s->newest) & wrap;
+    if (s->has_any && ahead > wrap / 2 && wrap - ahead > FORWARDS_FAR) {
+        *s = (struct forwards_seen){.has_any = false};
+    }
+    if (!s->has_any || (ahead != 0 && ahead <= wrap / 2)) {
+        for (uint64_t i = 1; i <= ahead && i <= FORWARDS_SEEN; i++) {
+            uint64_t passed = (s->newest + i) % FORWARDS_SEEN;
+            s->bits[passed / 64] &= ~(1ull << passed % 64);
+        }
+        s->newest = number;
+        s->has_any = true;
+    } else if (wrap + 1 - ahead >= FORWARDS_SEEN && ahead != 0) {
+        return false;
+    }
+    uint64_t *bits = &s->bits[number % FORWARDS_SEEN / 64];
+    bool is_new = (*bits >> number % 64 & 1) == 0;
+    *bits |= 1ull << number % 64;
+    return is_new;
+}
+
+/* What a process said of itself ends with its connection. */
+void members_peer_down(struct node *n, uint64_t peer)
+{
+    struct node_member *m = &n->members[peer - 1];
+    clock_forget(&n->clocks, peer - 1);
+    reach_forget(n, peer);
+    m->is_linked = false;
+    m->is_usable = false;
+    m->has_status = false;
+    m->status = (struct message_node_status){.version = SPAN_NONE};
+    m->version[0] = '\0';
+    m->formats = (struct member_formats){.level_min = 0};
+    memset(m->forwards, 0, sizeof m->forwards);
+}
+
+static void renew(struct node *n, uint64_t id, const struct identity *identity)
+{
+    struct node_member *m = &n->members[id - 1];
+    bool is_linked = m->is_linked;
+    bool was_usable = m->is_usable;
+    members_peer_down(n, id);
+    m->is_linked = is_linked; /* The pipe is what it was. */
+    m->identity = *identity;
+    m->has_identity = true;
+    m->is_formed = false;
+    if (was_usable) {
+        node_lanes_tell(n, id, lane_peer_down);
+    }
+}
+
+void member_identified(struct node *n, uint64_t id, const struct identity *identity, uint64_t since)
+{
+    struct node_member *m = &n->members[id - 1];
+    if (since < m->since) {
+        return;
+    }
+    if (since > m->since) {
+        m->next_ms = 0; /* That directory was taken in, or is of before: a newer one says so itself. */
+    }
+    m->since = since;
+    if (m->founder != n->self && memcmp(&m->identity, identity, sizeof *identity) != 0) {
+        renew(n, id, identity);
+    }
+}
+
+void members_own_counts(const struct node *n, struct message_node_status *status)
+{
+    for (size_t i = 0; i < n->options.lanes_count; i++) {
+        status->leaders += atomic_load(&n->lanes[i].leaders);
+        status->replicas += atomic_load(&n->lanes[i].replicas);
+        status->stopped_groups += atomic_load(&n->lanes[i].stopped);
+        uint64_t missing = status->files_missing + atomic_load(&n->lanes[i].files_missing);
+        status->files_missing = missing < UINT32_MAX ? (uint32_t)missing : UINT32_MAX;
+        uint32_t lowest = atomic_load(&n->lanes[i].level_lowest);
+        if (lowest != 0 && (status->level_lowest == 0 || lowest < status->level_lowest)) {
+            status->level_lowest = lowest;
+        }
+    }
+}
+
+void members_own_formats(const struct node *n, struct message_formats *out)
+{
+    *out = (struct message_formats){
+        .level_min = LEVEL_MIN,
+        .level_max = node_level_max(n),
+        .program = span_str(SHARDGATE_VERSION_TEXT),
+    };
+    out->zone = span_str(n->zone);
+    if (!digest_is_none(&n->options.build)) {
+        out->build = span_of(n->options.build.b, DIGEST_SIZE);
+    }
+    if (n->model != NULL && n->model->version != 0) {
+        out->catalog_version = n->model->version;
+        out->catalog = span_of(n->catalog_digest.b, DIGEST_SIZE);
+    }
+}
+
+void member_says(const struct node *n, struct node_member *m, const struct message_formats *f)
+{
+    bool is_behind = f->catalog.n > 0 && n->model != NULL && f->catalog_version < n->model->version;
+    struct member_formats now = {.level_min = LEVEL_MIN, .level_max = LEVEL_MIN};
+    if (f->program.n > 0) { /* Else of a program that knows of no levels. */
+        (void)node_clean_text(span_cstr(f->program, now.program, sizeof now.program));
+        (void)node_clean_text(span_cstr(f->zone, now.zone, sizeof now.zone));
+        now.level_min = f->level_min;
+        now.level_max = f->level_max;
+        now.has_build = f->build.n == DIGEST_SIZE;
+        now.has_catalog = f->catalog.n == DIGEST_SIZE;
+        now.catalog_version = f->catalog_version;
+        if (now.has_build) {
+            memcpy(now.build.b, f->build.p, DIGEST_SIZE);
+        }
+        if (now.has_catalog) {
+            memcpy(now.catalog.b, f->catalog.p, DIGEST_SIZE);
+        }
+    }
+    if (is_behind) {
+        uint64_t since_ms = m->formats.catalog_behind_ms;
+        now.catalog_behind_ms = since_ms != 0 ? since_ms : loop_now_ms(n->lanes[0].loop);
+    }
+    m->formats = now;
+}
+
+void member_usable(struct node *n, struct node_member *m)
+{
+    if (m->is_linked && !m->is_usable) {
+        m->is_usable = true;
+        node_lanes_tell(n, m->founder->id, lane_peer_up);
+    }
+}
+
+/* What this node says of itself, to one other or (0) to all. */
+static void tell(struct node *n, uint64_t to)
+{
+    struct message m = {.kind = MESSAGE_NODE_STATUS};
+    struct message_placing placings[PLACINGS_TOLD_MAX];
+
+    if (n->state != NODE_RUNNING && n->state != NODE_LEAVING) {
+        return;
+    }
+    m.node_status.started_ms = n->started_wall_ms;
+    m.node_status.leaving = n->state == NODE_LEAVING;
+    m.node_status.slow = atomic_load(&n->board.slow_lanes) != 0;
+    m.node_status.version = span_str(SHARDGATE_VERSION_TEXT);
+    members_own_formats(n, &m.node_status.formats);
+    members_own_counts(n, &m.node_status);
+    reach_tell(n, &m.node_status);
+    node_keys_tell(n, &m.node_status);
+    m.node_status.placings = placings;
+    m.node_status.placings_count = placing_tell(n, placings);
+    uint64_t now_ms = loop_now_ms(n->lanes[0].loop);
+    int64_t wall_ms = loop_wall_ms(n->lanes[0].loop);
+    m.node_status.clock.wall_ms = wall_ms > 0 ? wall_ms : 1;
+    m.node_status.clock.mono_ms = now_ms;
+    for (uint64_t id = node_after(n, 0); id != 0; id = node_after(n, id)) {
+        clock_echo(&n->clocks, id - 1, &m.node_status.clock, now_ms);
+        if (id != n->self->id && (to == 0 || to == id)) {
+            transport_send(&n->lanes[0].transport, id, &m);
+        }
+    }
+}
+
+void members_tick(struct node *n)
+{
+    tell(n, 0);
+}
+
+void members_greet(struct node *n, uint64_t peer)
+{
+    tell(n, peer);
+}
+
+void members_status(struct node *n, uint64_t from, const struct message_node_status *status)
+{
+    struct node_member *m = &n->members[from - 1];
+    clock_hear(&n->clocks, from - 1, &status->clock, loop_now_ms(n->lanes[0].loop));
+    if (!m->has_status) {
+        tell(n, from); /* It has just become a member, and what was said before passed it by. */
+    }
+    if (status->leaving && !(m->has_status && m->status.leaving)) {
+        node_lanes_tell(n, from, lane_peer_leaving);
+    }
+    reach_hear(n, from, status);
+    placing_hear(n, from, status);
+    m->status = *status;
+    m->status.endpoints_lost = SPAN_NONE; /* They point into the frame, as these: */
+    m->status.endpoints_reached = SPAN_NONE;
+    m->status.placings = NULL;
+    m->status.placings_count = 0;
+    (void)node_clean_text(span_cstr(status->version, m->version, sizeof m->version));
+    m->status.version = span_str(m->version);
+    m->status.formats = (struct message_formats){.level_min = 0};
+    member_says(n, m, &status->formats);
+    m->has_status = true;
+    node_keys_judge(n);
+    member_usable(n, m);
+}
+
+struct clock_judgement members_clocks(const struct node *n)
+{
+    struct loop *loop = n->lanes[0].loop;
+    return clock_judge(&n->clocks, loop_now_ms(loop), loop_wall_ms(loop));
+}
+
+void members_watch_clocks(struct node *n)
+{
+    struct clock_judgement j = members_clocks(n);
+    if (j.own.verdict != n->clock_verdict) {
+        struct log_scope scope = node_scope(n);
+        n->clock_verdict = j.own.verdict;
+        bool is_bad = j.own.verdict == DUTY_CLOCK_OFF || j.own.verdict == DUTY_CLOCK_UNSURE;
+        logger_line(is_bad ? LOG_WARN : LOG_INFO, &scope, "node.clock", "is=%s ahead_ms=%lld",
+                    clock_verdict_name(j.own.verdict), (long long)j.ahead_ms[n->self->id - 1]);
+    }
+}

@@ -1,0 +1,31 @@
+/* May this caller have that done?
+ *
+ * Each node that a request passes asks its own copy of the catalog, if that is newer than
+ * the one by which the caller was let in: who was disabled does nothing more by way of a node
+ * that has not heard of it. */
+#ifndef SUPERVISOR_NODE_REQUESTS_RIGHTS_H
+#define SUPERVISOR_NODE_REQUESTS_RIGHTS_H
+
+#include "supervisor/node/requests/call.h"
+
+/* By the catalog's users: without any, who is let in may do everything. c->request is decoded.
+ * false: c has been answered, with the right that is missing and nothing of what there is. */
+bool rights_allow(struct call *c);
+/* Has the caller this role, too? For verbs whose right depends on what they are asked for. false: c has
+ * been answered so. On the call's lane. */
+bool rights_have(struct call *c, enum verb_right right);
+
+/* Which routing numbers the caller, who was let in, may ask about, for lists of them. On lane 0. */
+struct rights_sight {
+    bool is_all;
+    struct aba only[USER_SHARDS_MAX];
+    size_t count;
+};
+void rights_sight(const struct call *c, struct rights_sight *out);
+bool rights_see(const struct rights_sight *s, struct aba routing_number);
+
+/* Who asks, on the way from node to node. Spans are c's. */
+void rights_pass_on(const struct call *c, struct message_forward *f);
+void rights_take(struct call *c, const struct message_forward *f);
+
+#endif

@@ -1,0 +1,106 @@
+/* Programs of others as JSON: what they are sent, and how far they are. */
+#include "proto/traceparent.h"
+#include "shard/state/rows/event.h"
+#include "supervisor/verbs/views/view_parts.h"
+
+json_t *view_event(const struct event_row *e)
+{
+    struct bytes text = BYTES_NONE;
+    event_sentence(e, &text);
+    json_t *o = json_pack("{s:I,s:I,s:o,s:o,s:o,s:o}", "cursor", (json_int_t)e->cursor, "index",
+                          (json_int_t)e->index, "time", view_time(e->time_ms), "kind", view_text(e->kind),
+                          "subject", view_text(e->subject), "text", view_text(span_bytes(&text)));
+    json_t *fields = json_object();
+    for (size_t i = 0; i < e->fields_count; i++) {
+        const struct event_field *f = &e->fields[i];
+        char name[NAME_SIZE_MAX + 1];
+        if (span_is(f->name, ARG_TRACEPARENT)) {
+            view_add(o, ARG_TRACEPARENT, view_text(f->text));
+        } else if (span_is_printable(f->name) && (f->text.n > 0 || f->number != 0)) {
+            view_add(fields, span_cstr(f->name, name, sizeof name),
+                     f->text.n > 0 ? view_text(f->text) : view_number(f->number));
+        }
+    }
+    view_add(o, "fields", fields);
+    bytes_release(&text);
+    return o;
+}
+
+json_t *view_question(const struct transfer *t, uint64_t seq, uint64_t index, int64_t accepted_ms)
+{
+    const struct view all = {.reveal = true};
+    const struct transfer_row row = {.seq = seq,
+                                     .index = index,
+                                     .accepted_ms = accepted_ms,
+                                     .state = TRANSFER_HELD,
+                                     .effective = DAY_NONE,
+                                     .held_index = index,
+                                     .held_why = span_str(HELD_FOR_SCREENING)};
+    return view_transfer_row(&all, &row, t);
+}
+
+/* Rows follow the settings: each has its own. Without any it would hear of everything. */
+static const struct hook_settings *settings_of(const struct settings *s, struct span name)
+{
+    static const struct hook_settings none;
+    const struct hook_settings *found = &none;
+    for (size_t i = 0; i < s->hooks_count; i++) {
+        found = span_eq(s->hooks[i].name, name) ? &s->hooks[i] : found;
+    }
+    return found;
+}
+
+/* behind: events that it is still to be sent. Its cursor may stand before others, which it does not want. */
+static json_t *hook_json(const struct hook_row *row, const struct hook_settings *set, uint64_t behind)
+{
+    json_t *kinds = json_array();
+    for (size_t i = 0; i < set->kinds_count; i++) {
+        view_append(kinds, view_text(set->kinds[i]));
+    }
+    json_t *o =
+        json_pack("{s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o}", "name", view_text(row->name), "state",
+                  json_string(row->failing_ms != 0 ? "failing"
+                              : behind > 0         ? "behind"
+                                                   : "level"),
+                  "cursor", view_number(row->cursor), "behind", view_number(behind), "taken",
+                  view_number(row->taken_count), "taken_at", view_time(row->taken_ms), "failing_since",
+                  view_time(row->failing_ms), "url", view_text(set->way.url), "kinds", kinds);
+    view_add(o, "form", json_string(set->form == HOOK_FORM_ACHGATEWAY ? "achgateway" : "events"));
+    view_add(o, "why", view_text(row->why));
+    view_add(o, "given_up", view_number(row->lost_count));
+    if (row->lost_count > 0) {
+        view_add(o, "given_up_first", view_number(row->lost_first));
+        view_add(o, "given_up_last", view_number(row->lost_last));
+    }
+    return o;
+}
+
+json_t *view_webhooks(struct view *v)
+{
+    struct arena a = ARENA_INIT;
+    struct settings settings = {.hooks_count = 0};
+    struct counters_row counters = {.next_event = 1};
+    struct hook_row *rows = NULL;
+    size_t count = 0;
+    json_t *list = json_array();
+    enum sg_err err = state_counters(v->rows, &counters);
+
+    err = err == SG_OK ? state_settings(v->rows, 0, &a, &settings) : err;
+    err = err == SG_OK ? state_hooks(v->rows, &a, &rows, &count) : err;
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        const struct hook_settings *set = settings_of(&settings, rows[i].name);
+        uint64_t behind;
+        err = state_hook_behind(v->rows, set, rows[i].cursor, counters.next_event - 1, &behind);
+        if (err == SG_OK) {
+            view_append(list, hook_json(&rows[i], set, behind));
+        }
+    }
+    if (err != SG_OK && err != SG_NOTFOUND) {
+        (void)view_fail(v, err, "the webhooks cannot be read");
+        arena_release(&a);
+        json_decref(list);
+        return NULL;
+    }
+    arena_release(&a);
+    return view_page("webhooks", list, 0, false);
+}

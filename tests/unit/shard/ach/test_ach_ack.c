@@ -1,0 +1,159 @@
+/* What banks write of our files, each in its own way. The first two forms are those of docs/inbound.md. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "shard/ach/inbound/ack.h"
+
+#define TEXTS(...) (struct span[]){__VA_ARGS__}, sizeof((struct span[]){__VA_ARGS__}) / sizeof(struct span)
+#define S(text)                                   \
+    {                                             \
+        (const uint8_t *)(text), sizeof(text) - 1 \
+    }
+
+static struct span by_name_lines[] = {S("File Name: {name}"), S("File Status: {answer}"),
+                                      S("Reason: {reason}")};
+static struct span by_header_lines[] = {S("{date},{origin},{modifier},{answer},{reason}")};
+static struct span pended[] = {S("RECEIVED"), S("IN PROCESS*")};
+static struct span rejected[] = {S("REJECTED"), S("DUPLICATE")};
+static struct span accepted[] = {S("ACCEPTED")};
+static struct span partly[] = {S("ACCEPTED WITH *ERRORS")};
+
+static struct ack_form form_of(struct span *lines, size_t count)
+{
+    return (struct ack_form){
+        .lines = lines,
+        .lines_count = count,
+        .words = {NULL, pended, rejected, accepted, partly},
+        .words_count = {0, 2, 2, 1, 1},
+    };
+}
+
+/* One line for each file: "4 ND.ach rejected: why". */
+static void assert_said(const struct ack_form *form, const char *text, const char *expected)
+{
+    struct arena arena = ARENA_INIT;
+    struct ack_reader reader = {.form = form, .text = span_str(text), .arena = &arena};
+    struct bytes found = BYTES_NONE;
+    struct ack_said said;
+    char day[DAY_TEXT_SIZE];
+    while (ack_next(&reader, &said)) {
+        bytes_printf(&found, "%u ", (unsigned)said.line);
+        bytes_append_span(&found, said.name);
+        if (said.name.n == 0 && said.modifier != '\0') {
+            bytes_append_span(&found, said.origin);
+            bytes_printf(&found, " %s %c", day_text(said.date, day), said.modifier);
+        }
+        bytes_printf(&found, " %s", said.fault != NULL ? said.fault : file_answer_name(said.answer));
+        bytes_printf(&found, "%s", said.reason.n > 0 ? ": " : "");
+        bytes_append_span(&found, said.reason);
+        bytes_printf(&found, "\n");
+    }
+    bytes_append(&found, "", 1);
+    assert_string_equal((const char *)found.p, expected);
+    bytes_release(&found);
+    arena_release(&arena);
+}
+
+static void a_block_for_each_file(void **state)
+{
+    (void)state;
+    struct ack_form form = form_of(by_name_lines, 3);
+    assert_said(&form,
+                "FIRST EXAMPLE BANK      ACH FILE ACKNOWLEDGEMENT\r\n"
+                "\r\n"
+                "File Name:    ACH-231380104-20261121-M1-A.ach\r\n"
+                "File Status:  ACCEPTED\r\n"
+                "\r\n"
+                "file name:    /inbox/ACH-231380104-20261121-M2-B.ach\r\n"
+                "File Status:  REJECTED\r\n"
+                "Reason:       entry hash does  not agree\r\n"
+                "Reason:       2 batches\r\n",
+                "3 ACH-231380104-20261121-M1-A.ach acknowledged\n"
+                "6 ACH-231380104-20261121-M2-B.ach rejected: entry hash does not agree\n");
+    assert_said(&form, "File Name: A\nFile Status: accepted with 3 errors\n", "1 A partly\n");
+    assert_said(&form, "", "");
+    assert_said(&form, "nothing of it", "");
+}
+
+static void a_line_for_each_file(void **state)
+{
+    (void)state;
+    struct ack_form form = form_of(by_header_lines, 1);
+    assert_said(&form,
+                "DATE,ORIGIN,ID,STATUS,TEXT\n"
+                "2026-11-21,231380104,A,ACCEPTED,\n"
+                "11/21/2026,231380104,B,DUPLICATE,sent before\n"
+                "20261121,231380104,C,IN PROCESS SINCE 10:00,\n"
+                "261121,231380104,D,RECEIVED,",
+                "1  it does not say which file is meant: TEXT\n"
+                "2 231380104 2026-11-21 A acknowledged\n"
+                "3 231380104 2026-11-21 B rejected: sent before\n"
+                "4 231380104 2026-11-21 C pended\n"
+                "5 231380104 2026-11-21 D pended\n");
+}
+
+/* The answer to one file must never be taken for that to another one. */
+static void nothing_is_guessed(void **state)
+{
+    (void)state;
+    struct ack_form form = form_of(by_name_lines, 3);
+    assert_said(&form, "File Status: ACCEPTED\nFile Name: A\nFile Name: B\nFile Status: REJECTED\n",
+                "2 A it does not say what became of the file\n3 B rejected\n");
+    assert_said(&form, "File Name: A\nFile Name:\nFile Status: REJECTED\n",
+                "1 A it does not say what became of the file\n2  it does not say which file is meant\n");
+    assert_said(&form, "File Name: A\nFile Status: ACCEPTED\nFile Status: REJECTED\n",
+                "1 A it says two things of one file\n");
+    assert_said(&form, "File Name: A\nFile Status: LOST\n",
+                "1 A its word for what became of the file is not one of ack_forms: LOST\n");
+    struct span any[] = {S("*")};
+    form.words[FILE_ANSWER_REJECTED] = any;
+    form.words_count[FILE_ANSWER_REJECTED] = 1;
+    assert_said(&form, "File Name: A\nFile Status: ACCEPTED\n",
+                "1 A its word for what became of the file is not one of ack_forms: ACCEPTED\n");
+}
+
+static void assert_form(struct span *lines, size_t count, const char *expected)
+{
+    struct ack_form form = form_of(lines, count);
+    char why[200] = "";
+    enum sg_err err = ack_form_check(&form, why, sizeof why);
+    assert_int_equal(err, expected[0] == '\0' ? SG_OK : SG_INVALID);
+    assert_string_equal(why, expected);
+}
+
+static void forms_are_checked(void **state)
+{
+    (void)state;
+    assert_form(by_name_lines, 3, "");
+    assert_form(by_header_lines, 1, "");
+    assert_form(TEXTS(S("{name} {answer} *")), "");
+    assert_form(TEXTS(S("{name}"), S("{batch} {answer}")), "ack_forms: {batch} stands in the first line");
+    assert_form(TEXTS(S("{name}{answer}")), "ack_forms: between two placeholders stands some text");
+    assert_form(TEXTS(S("{name} {name} {answer}")), "ack_forms: a placeholder stands in a line once");
+    assert_form(TEXTS(S("{name} {status}")),
+                "ack_forms: {name}, {origin}, {date}, {modifier}, {batch}, {answer} and {reason} are known");
+    assert_form(TEXTS(S("{name}")), "ack_forms: lines: {answer} must say what became of the file");
+    assert_form(TEXTS(S("{date} {modifier} {answer}")),
+                "ack_forms: lines: {name}, or {origin}, {date} and {modifier}, must say which file is meant");
+    assert_form(TEXTS(S("{name} {answer}"), S("File")),
+                "ack_forms: each line behind the first has a placeholder");
+    assert_form(TEXTS(S("{name}  {answer}")), "ack_forms: one blank stands for any number of them");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_block_for_each_file),
+        cmocka_unit_test(a_line_for_each_file),
+        cmocka_unit_test(nothing_is_guessed),
+        cmocka_unit_test(forms_are_checked),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,221 @@
+/* Files of the bank's that are encrypted or packed, made by the programs that banks use, come out as they were; and what is
+ * damaged, too large or not for us is told in words. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "proto/base/mem.h"
+#include "supervisor/banks/common/unpack.h"
+#include "tests/support/gpg_home.h"
+#include "tests/support/test_dir.h"
+
+static struct test_dir dir;
+static char home[TEST_DIR_SIZE + 16];
+static struct bank_node node = {.secrets_dir = home};
+
+#define SMALL "101 RETURNS\n9000001\n"
+
+/* Archives that are small and have much in them: one file of 30 MiB under 20 names, and 500 empty archives. */
+static const char much[] =
+    "python3 - <<'END'\n"
+    "import zipfile\n"
+    "with zipfile.ZipFile('same.zip', 'w') as z:\n"
+    "    z.writestr('x', b'6' * (30 << 20))\n"
+    "data = open('same.zip', 'rb').read()\n"
+    "end = data.rindex(b'PK\\5\\6')\n"
+    "at = int.from_bytes(data[end + 16:end + 20], 'little')\n"
+    "count = (20).to_bytes(2, 'little')\n"
+    "data = data[:at] + 20 * data[at:end] + data[end:end + 8] + 2 * count + data[end + 12:]\n"
+    "open('same.zip', 'wb').write(data)\n"
+    "empty = b'PK\\3\\4' + bytes(26) + b'PK\\5\\6' + bytes(18)\n"
+    "with zipfile.ZipFile('empty.zip', 'w') as z:\n"
+    "    for i in range(500):\n"
+    "        z.writestr(str(i), empty)\n"
+    "END\n";
+
+/* Keys of ours with a passphrase and without, one of somebody else, and files as banks make them. */
+static int set_up(void **state)
+{
+    (void)state;
+    hash_init();
+    test_dir_make(&dir);
+    (void)snprintf(home, sizeof home, "%s/h", dir.path);
+    gpg_home_run(dir.path, "mkdir -m 700 h");
+    gpg_home_run(home,
+                 "make acme secret never; make plain '' never; make other '' never\n"
+                 "umask 077; mkdir keys; echo secret >acme.pass\n"
+                 "g --passphrase secret --export-secret-keys acme >keys/acme\n"
+                 "g --passphrase '' --export-secret-keys plain >keys/plain\n"
+                 "printf '101 RETURNS\\n9000001\\n' >RET.ach\n"
+                 "for i in $(seq 20000); do printf '%094d\\n' $i; done >LARGE.ach\n"
+                 "gzip -k RET.ach\n"
+                 "cat RET.ach.gz RET.ach.gz >twice.gz\n"
+                 "head -c 40 RET.ach.gz >cut.gz\n"
+                 "cp RET.ach.gz filled.gz; head -c 900 /dev/zero >>filled.gz\n"
+                 "(cat filled.gz; echo more) >behind.gz\n"
+                 "mkdir out; cp RET.ach out/B.ach\n"
+                 "python3 -m zipfile -c RET.zip LARGE.ach out\n"
+                 "python3 -c \"import zipfile; z = zipfile.ZipFile('stored.zip', 'w'); z.write('RET.ach')\"\n"
+                 "head -c 200 RET.zip >cut.zip\n"
+                 "g -r plain --output RET.pgp --encrypt RET.ach\n"
+                 "g -r acme --armor --output RET.asc --encrypt RET.zip\n"
+                 "g -r other --output other.pgp --encrypt RET.ach\n");
+    gpg_home_run(home, much);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    gpg_home_end(home);
+    test_dir_remove(&dir);
+    return 0;
+}
+
+static void read_file(const char *name, struct bytes *out)
+{
+    char path[TEST_DIR_SIZE + 64];
+    (void)snprintf(path, sizeof path, "%s/%s", home, name);
+    FILE *f = fopen(path, "re");
+    assert_non_null(f);
+    for (size_t n = 1; n > 0;) {
+        uint8_t *at = bytes_extend(out, 65536);
+        n = fread(at, 1, 65536, f);
+        out->n -= 65536 - n;
+    }
+    assert_int_equal(fclose(f), 0);
+}
+
+static struct endpoint_settings endpoint;
+
+static void run(const char *name, const char *keys, struct bank_request *r, struct bytes *data)
+{
+    endpoint.gpg.passphrase = span_str("acme.pass");
+    read_file(name, data);
+    *r = (struct bank_request){
+        .op = BANK_UNPACK, .endpoint = &endpoint, .dir = span_str(keys), .data = span_bytes(data)};
+    unpack(r, &node);
+}
+
+static void test_what_comes_out(void **state)
+{
+    static const struct {
+        const char *file, *keys, *names; /* "" is one without a name. */
+    } rows[] = {
+        {"RET.ach", "", "()"},           {"RET.ach.gz", "", "()"},  {"RET.zip", "", "(LARGE.ach)(B.ach)"},
+        {"stored.zip", "", "(RET.ach)"}, {"RET.pgp", "keys", "()"}, {"RET.asc", "keys", "(LARGE.ach)(B.ach)"},
+        {"filled.gz", "", "()"},
+    };
+    struct bytes large = BYTES_NONE;
+    (void)state;
+    read_file("LARGE.ach", &large);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bytes data = BYTES_NONE;
+        struct bank_request r;
+        struct bank_member m;
+        struct bytes names = BYTES_NONE;
+        run(rows[i].file, rows[i].keys, &r, &data);
+        if (r.answer != BANK_OK) {
+            fail_msg("%s: %s", rows[i].file, r.text);
+        }
+        struct span rest = span_bytes(&r.content);
+        while (bank_member_next(&rest, &m)) {
+            const struct sha256 sha256 = sha256_of(m.data);
+            assert_memory_equal(&m.sha256, &sha256, sizeof sha256);
+            bytes_printf(&names, "(%s)", m.name);
+            assert_true(strcmp(m.name, "LARGE.ach") == 0 ? span_eq(m.data, span_bytes(&large))
+                                                         : span_is(m.data, SMALL));
+        }
+        assert_int_equal(rest.n, 0);
+        assert_true(span_is(span_bytes(&names), rows[i].names));
+        bytes_release(&names);
+        bytes_release(&r.content);
+        bytes_release(&data);
+    }
+    bytes_release(&large);
+}
+
+static void test_what_hinders(void **state)
+{
+    static const struct {
+        const char *file, *keys, *part;
+    } rows[] = {
+        {"cut.gz", "", "damaged, or cut off"},
+        {"behind.gz", "", "damaged, or cut off"},
+        {"cut.zip", "", "cut off"},
+        {"same.zip", "", "more than 256 MiB"},
+        {"empty.zip", "", "more than 100 files"},
+        {"RET.pgp", "", "no 'decrypt' that names our keys"},
+        {"RET.pgp", "nowhere", "the directory nowhere"},
+        {"other.pgp", "keys", "can't be decrypted with the keys in keys"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bytes data = BYTES_NONE;
+        struct bank_request r;
+        run(rows[i].file, rows[i].keys, &r, &data);
+        if (r.answer != BANK_FAILED || strstr(r.text, rows[i].part) == NULL || r.content.n > 0) {
+            fail_msg("%s: %s", rows[i].file, r.text);
+        }
+        bytes_release(&data);
+    }
+}
+
+/* An archive may have more than files for us, and these are no reason to refuse it. */
+static void test_what_is_encrypted(void **state)
+{
+    static const struct {
+        const char *text;
+        bool is_message;
+    } rows[] = {
+        {"\205\002\014\003 for a key, as gpg has it", true},
+        {"\301\300\114\003 for a key, as others have it", true},
+        {"-----BEGIN PGP MESSAGE-----", true},
+        {"-----BEGIN PGP PUBLIC KEY BLOCK-----", false},
+        {"101 091000019 1221052782611231305A", false},
+        {"\357\273\277File Name: with a byte order mark", false},
+        {"\211PNG, a letterhead with all its parts", false},
+        {"\320\317\021\340 a spreadsheet as they were", false},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (bank_is_message(span_str(rows[i].text)) != rows[i].is_message) {
+            fail_msg("%s", rows[i].text);
+        }
+    }
+}
+
+/* Each byte of an archive is wrong once: nothing but words comes of it, or what was there. */
+static void test_any_damage(void **state)
+{
+    struct bytes data = BYTES_NONE;
+    static const struct endpoint_settings e;
+    (void)state;
+    read_file("stored.zip", &data);
+    for (size_t i = 0; i < data.n; i++) {
+        struct bank_request r = {.op = BANK_UNPACK, .endpoint = &e, .data = span_bytes(&data)};
+        data.p[i] ^= 0xff;
+        unpack(&r, &node);
+        data.p[i] ^= 0xff;
+        assert_true(r.answer == BANK_OK || (r.answer == BANK_FAILED && r.text[0] != '\0'));
+        bytes_release(&r.content);
+    }
+    bytes_release(&data);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_what_comes_out),
+        cmocka_unit_test(test_what_hinders),
+        cmocka_unit_test(test_what_is_encrypted),
+        cmocka_unit_test(test_any_damage),
+    };
+    return cmocka_run_group_tests(tests, set_up, tear_down);
+}
