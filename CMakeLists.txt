@@ -48,6 +48,7 @@ add_subdirectory(supervisor)
 if(SHARDGATE_TESTS)
     enable_testing()
     add_subdirectory(tests)
+    add_subdirectory(scripts/reference)
 endif()
 
 include(ShardgateInstall)
