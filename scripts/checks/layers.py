@@ -3,19 +3,19 @@
 
 An include goes only to the left: proto <- storage <- shard <- supervisor, and
 within a layer from room to room as ROOMS says. What a header declares is defined
-in the header's own room, so that no call goes round the includes. Each
-third-party header stays in its adapter. Code that runs on a lane reaches time,
-threads, disk and network only through the seams. Every limit stands in
-proto/base/limits.h.
+in the header's own room, so that no call goes round the includes. Calls
+between .c files form no cycle (cycles.py). Each third-party header stays in its
+adapter. Code that runs on a lane reaches time, threads, disk and network only
+through the seams. Every limit stands in proto/base/limits.h.
 
 usage: layers.py [ROOT]
 """
 
 import fnmatch
 import functools
-import os
 import re
 
+import cycles
 import source
 
 # The rooms of each layer: files, then the rooms of the same layer that they may
@@ -84,13 +84,6 @@ NOT_LEFT = {"shard/ach": ("storage/", "ach/ is pure: only proto/ and shard/ach/"
 # What is declared below and defined above on purpose: the table's two columns that only
 # a node, or only who shows rows, can fill (supervisor/verbs/table.h).
 DEFINED_ABOVE = "verbs_table verb_view_of".split()
-
-# Files of one directory from the bottom up: each calls only those before it, so that
-# no two of them have to be understood together.
-ORDERED = {
-    "shard/engine": """heap cache trail guards applied_row base conf copy verify refound persist send sleep read scrub compare salvage join rebuild apply snapshot_take install snapshot_send
-        snapshot_recv timer turn recv propose member load group""".split(),
-}
 
 # Third-party header -> (files that may include it, how many of the program's at
 # most). Tests are counted apart: they may look behind an adapter's back only
@@ -291,29 +284,6 @@ def check_calls(name, text):
             yield name, line, f"{word}(): runs on a lane; reach {what} through {seam}"
 
 
-def check_order(directory, order, texts):
-    """Calls between the files of a directory go down only."""
-    files = {name: text for name, text in texts.items() if os.path.dirname(name) == directory and name.endswith(".c")}
-    home = {}
-    for name, text in files.items():
-        stem = os.path.basename(name)[:-2]
-        if stem not in order:
-            yield name, 1, f"{stem}: give it its place in ORDERED (layers.py)"
-            continue
-        for match in DEFINITION.finditer(text):
-            line = text[text.rfind("\n", 0, match.start(1)) + 1:match.end()]
-            opens = re.match(r"[^;{]*\)\s*\{", text[match.end():])
-            if opens and not line.startswith("static"):
-                home[match.group(1)] = stem
-    for name, text in files.items():
-        stem = os.path.basename(name)[:-2]
-        for match in re.finditer(r"(?<![\w.>])(\w+)\b", text):
-            other = home.get(match.group(1))
-            if stem in order and other is not None and order.index(other) > order.index(stem):
-                yield name, text.count("\n", 0, match.start()) + 1, \
-                    f"{match.group(1)}: {other}.c stands above {stem}.c, which must not call it"
-
-
 def check_limits(name, text):
     if name == "proto/base/limits.h" or layer_of(name) is None:
         return
@@ -405,8 +375,7 @@ def main():
         problems += check_limits(name, with_strings)
         problems += check_log_lines(name, with_strings)
         problems += check_guard(name, with_strings)
-    for directory, order in ORDERED.items():
-        problems += check_order(directory, order, {n: codes[n] for n in names if n.startswith(directory + "/")})
+    problems += cycles.check({name: code for name, code in codes.items() if layer_of(name) is not None})
     problems += check_rooms(names)
     problems += check_definitions(codes)
     problems += check_counts(users)

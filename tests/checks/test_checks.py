@@ -88,14 +88,6 @@ LAYERS = [
       header("supervisor/daemon/d.h")}, "supervisor/config does not include supervisor/daemon"),
     ("a file in no room", {"supervisor/x.c": "int a;\n"}, "supervisor/x.c:1: in no room"),
     ("a directory that is no room", {"shard/new/x.c": "int a;\n"}, "shard/new/x.c:1: in no room"),
-    ("a file that calls one above it",
-     {"shard/engine/conf.c": "void conf_x(void)\n{\n    turn_step();\n}\n",
-      "shard/engine/turn.c": "void turn_step(void)\n{\n}\n"},
-     "shard/engine/conf.c:3: turn_step: turn.c stands above conf.c"),
-    ("a file that calls one below it",
-     {"shard/engine/conf.c": "void conf_x(void)\n{\n}\n",
-      "shard/engine/turn.c": "void turn_step(void)\n{\n    conf_x();\n}\n"}, None),
-    ("a file without a place", {"shard/engine/more.c": "int more;\n"}, "give it its place in ORDERED"),
     ("LMDB outside its adapter", {"storage/x.c": "#include <lmdb.h>\n"}, "lmdb.h: only in storage/lmdb/lmdb_*.c"),
     ("LMDB in its adapter", {"storage/lmdb/lmdb_kv.c": "#include <lmdb.h>\n"}, None),
     ("libraft outside the engine", {"shard/x.c": "#include <raft.h>\n"}, "raft.h: only in"),
@@ -130,6 +122,37 @@ LAYERS = [
     ("a wrong include guard", {"proto/base/limits.h": "#ifndef LIMITS\n#define LIMITS\n#endif\n"},
      "include guard must be PROTO_BASE_LIMITS_H"),
     ("a header nobody includes", {"proto/dead.h": header("proto/dead.h")}, "no file includes this header"),
+]
+
+
+def defines(name, body=""):
+    return f"void {name}(void)\n{{\n    {body}\n}}\n"
+
+
+# In each row, shard/a.c calls b() unless the row replaces that file.
+CALLS_B = {**GOOD, "shard/a.c": defines("a", "b();")}
+CYCLES = [
+    ("calls in one direction", {"shard/b.c": defines("b")}, None),
+    ("two files that call each other", {"shard/b.c": defines("b", "a();")},
+     "shard/a.c:3: call cycle: uses b of shard/b.c\nshard/b.c:3: call cycle: uses a of shard/a.c\n"),
+    ("a cycle through three files", {"shard/b.c": defines("b", "c();"), "shard/c.c": defines("c", "a();")},
+     "shard/b.c:3: call cycle: uses c of shard/c.c\nshard/c.c:3: call cycle: uses a of shard/a.c\n"),
+    ("the shortest cycle of a larger tangle", {"shard/b.c": defines("b", "c();"), "shard/c.c": defines("c", "a(); b();")},
+     "shard/c.c:3: call cycle: uses b of shard/b.c; 3 files depend on each other"),
+    ("a function passed as a callback", {"shard/b.c": defines("b", "later(1, a);")}, "shard/b.c:3: call cycle: uses a"),
+    ("a function in a table", {"shard/b.c": "const struct ops ops = {.run = a};\n\n" + defines("b")}, "shard/b.c:1: call cycle"),
+    ("a function that is returned", {"shard/b.c": defines("b", "return a;")}, "shard/b.c:3: call cycle"),
+    ("a signature over two lines", {"shard/b.c": "const char *b(int x,\n              void (*y)(int))\n{\n    a();\n}\n"},
+     "shard/b.c:4: call cycle"),
+    ("a call through a macro and an inline function",
+     {"shard/h.h": header("shard/h.h", "#define GO() \\\n    go()\n\nstatic inline " + defines("go", "a();")),
+      "shard/b.c": '#include "shard/h.h"\n' + defines("b", "GO();")}, "shard/b.c:4: call cycle: uses a of shard/a.c"),
+    ("a call through a function pointer", {"shard/b.c": defines("b", "events->a(); events.a();")}, None),
+    ("a static function with the same name", {"shard/b.c": "static " + defines("a") + defines("b", "a();")}, None),
+    ("a variable with the same name", {"shard/b.c": defines("b", "int a = 1; use(a);")}, None),
+    ("a type with the same name", {"shard/b.c": defines("b", "use(sizeof(struct a));")}, None),
+    ("a comment and a string", {"shard/b.c": defines("b", 'use("a()"); /* a() */')}, None),
+    ("tests may call each other", {"tests/x.c": defines("x", "y();"), "tests/y.c": defines("y", "x();")}, None),
 ]
 
 WORDS = [
@@ -255,6 +278,9 @@ class Checks(unittest.TestCase):
 
     def test_layers(self):
         self.rows("layers", LAYERS, GOOD)
+
+    def test_call_cycles(self):
+        self.rows("layers", CYCLES, CALLS_B)
 
     def test_words(self):
         self.rows("words", WORDS, {})

@@ -1,0 +1,173 @@
+"""Find cycles of calls between C files. layers.py runs this check.
+
+File A depends on file B when A names a function that B defines, either to call it
+or to take its address. A call inside a header's macro or inline function counts for
+each file that uses the macro or function. Calls through a function pointer do not
+count for the caller, so a callback breaks a cycle.
+"""
+
+import collections
+import re
+
+# Cycles that remain to be cut, one a paragraph. A paragraph may lose files but never gain one.
+KNOWN = """
+shard/ach/build/passed.c shard/ach/rules/validate.c
+
+shard/ach/verify/check.c shard/ach/verify/check_batch.c shard/ach/verify/check_entry.c
+
+shard/duties/inbound.c shard/duties/inbound_fetch.c shard/duties/inbound_unpack.c
+
+shard/state/admin/retention.c shard/state/files/abandon.c shard/state/files/encrypted.c shard/state/files/member.c
+shard/state/files/partner.c shard/state/files/push.c shard/state/files/requeue.c shard/state/files/seal.c shard/state/files/seal_steps.c
+shard/state/files/upload.c shard/state/holds/hold.c shard/state/inbound/answer.c shard/state/inbound/dishonor.c
+shard/state/inbound/inbound.c shard/state/inbound/inbound_key.c shard/state/inbound/inbound_read.c shard/state/inbound/items.c
+shard/state/inbound/match.c shard/state/inbound/rates.c shard/state/inbound/returns.c shard/state/rows/attempts.c shard/state/rows/block.c
+shard/state/rows/query.c shard/state/rows/store.c shard/state/rows/tag.c shard/state/rows/walk.c shard/state/transfers/receiver.c
+shard/state/transfers/reversal.c shard/state/transfers/waiting.c
+
+shard/state/holds/release.c shard/state/transfers/cancel.c
+
+shard/upload/deliver.c shard/upload/push.c
+
+shard/upload/upload.c shard/upload/walk.c
+
+storage/lmdb/lmdb_kv.c storage/lmdb/lmdb_open.c
+
+storage/writer.c storage/writer_journal.c
+
+supervisor/achgateway/api/gateway.c supervisor/achgateway/api/gateway_again.c supervisor/achgateway/api/gateway_files.c
+supervisor/achgateway/api/gateway_shards.c supervisor/achgateway/api/gateway_waiting.c supervisor/http/api/events.c
+supervisor/http/api/files.c supervisor/http/api/health.c supervisor/http/api/taking.c supervisor/http/api/transfers.c
+supervisor/http/api/verbs.c supervisor/http/http.c supervisor/http/pages/pages.c supervisor/http/pages/pages_ask.c
+supervisor/http/pages/pages_some.c supervisor/http/pages/sign_in.c supervisor/http/routes.c
+
+supervisor/banks/directory/directory.c supervisor/banks/directory/directory_file.c supervisor/banks/directory/directory_list.c
+
+supervisor/banks/ftp/ftp_probe.c supervisor/banks/ftp/ftp_work.c
+
+supervisor/banks/sftp/sftp_create.c supervisor/banks/sftp/sftp_probe.c supervisor/banks/sftp/sftp_work.c
+
+supervisor/banks/sftp/ssh_line.c supervisor/banks/sftp/ssh_login.c
+
+supervisor/catalog/apply.c supervisor/catalog/decide.c supervisor/catalog/model.c supervisor/catalog/past.c supervisor/catalog/plan.c
+supervisor/catalog/unknown.c
+
+supervisor/catalog/check.c supervisor/catalog/check_ftp.c supervisor/catalog/check_gpg.c supervisor/catalog/check_hook.c
+supervisor/catalog/check_sftp.c supervisor/catalog/check_shared.c supervisor/catalog/check_users.c supervisor/catalog/check_way.c
+
+supervisor/catalog/nodes.c supervisor/catalog/operate.c
+
+supervisor/cli/access.c supervisor/cli/call.c supervisor/cli/carry_out.c supervisor/cli/commands/verbs_access.c
+supervisor/cli/commands/verbs_cluster.c supervisor/cli/commands/verbs_export.c supervisor/cli/each.c supervisor/cli/find.c
+supervisor/cli/interrupt.c supervisor/cli/offline/exported.c supervisor/cli/offline/offline.c supervisor/cli/offline/verbs_backup.c
+supervisor/cli/offline/verbs_restore.c supervisor/cli/output/show.c supervisor/cli/pages.c
+
+supervisor/cli/commands/submit.c supervisor/cli/nacha/submit_ach.c
+
+supervisor/cli/completion.c supervisor/cli/completion_names.c supervisor/cli/help.c supervisor/cli/verbs.c
+
+supervisor/client/client.c supervisor/client/gather.c
+
+supervisor/config/endpoint_ftp.c supervisor/config/endpoint_gpg.c supervisor/config/endpoint_way.c supervisor/config/endpoint_yaml.c
+
+supervisor/node/cluster/forming.c supervisor/node/cluster/identity.c supervisor/node/cluster/known.c supervisor/node/cluster/leave.c
+supervisor/node/cluster/members.c supervisor/node/cluster/node_keys.c supervisor/node/cluster/reach.c supervisor/node/cluster/upgrade.c
+supervisor/node/control/placing.c supervisor/node/control/placing_pace.c supervisor/node/control/reconcile.c
+supervisor/node/control/rehearse.c supervisor/node/control/relocate.c supervisor/node/control/steer.c supervisor/node/lane/lane.c
+supervisor/node/lane/lane_drill.c supervisor/node/lane/lane_lead.c supervisor/node/lane/lane_leave.c supervisor/node/lane/lane_move.c
+supervisor/node/lane/lane_open.c supervisor/node/lane/lane_place.c supervisor/node/lane/lane_restore.c supervisor/node/lane/lane_salvage.c
+supervisor/node/lane/lane_steer.c supervisor/node/lane/slow.c supervisor/node/node.c supervisor/node/requests/audit.c
+supervisor/node/requests/audit_group.c supervisor/node/requests/call.c supervisor/node/requests/rights.c supervisor/node/requests/route.c
+supervisor/node/requests/route_in.c
+
+supervisor/peers/peers.c supervisor/peers/peers_in.c supervisor/peers/peers_out.c supervisor/peers/peers_uv.c
+
+supervisor/verbs/handlers/verbs_catalog.c supervisor/verbs/handlers/verbs_change.c supervisor/verbs/handlers/verbs_proposals.c
+supervisor/verbs/handlers/verbs_requeue.c
+
+supervisor/verbs/views/view_ach.c supervisor/verbs/views/view_file.c supervisor/verbs/views/view_returns.c
+supervisor/verbs/views/view_transfer.c
+"""
+
+# Relies on clang-format: a function's braces are the only ones alone in the first column.
+FUNCTION = re.compile(r"^(?=[A-Za-z_])(static\b)?[^;{}()=#]*?\b(\w+)\([^;{}]*\)\n\{\n(.*?)^\}", re.MULTILINE | re.DOTALL)
+MACRO = re.compile(r"^#[ \t]*define[ \t]+(\w+)((?:.*\\\n)*.*)", re.MULTILINE)
+# Members and type tags have their own namespaces: match them, but outside the group.
+NAME = re.compile(r"(?:\.|->|\b(?:struct|enum|union|goto)\s+)\w+|\b([A-Za-z_]\w*)")
+CALL = re.compile(r"(?<![\w.>])(\w+)\(")
+
+
+def is_variable(name, code):
+    """Whether code has a variable, parameter or member with this name."""
+    declaration = re.compile(rf"\b(?!return\b|else\b)\w+ \**{name}(?:[,;)\[]| =)|->{name}\b")
+    return any(declaration.search(line) for line in code.split("\n") if name in line)
+
+
+def dependencies(codes):
+    """Map each .c file to {other file: {function it uses there: name by which it gets there}}.
+
+    codes maps paths to source text without comments and strings."""
+    home, defined, expansions = {}, {}, collections.defaultdict(set)
+    for path, code in codes.items():
+        functions = FUNCTION.findall(code)
+        if path.endswith(".c"):
+            defined[path] = {name for _, name, _ in functions}
+            home.update((name, path) for static, name, _ in functions if not static)
+        else:
+            for name, body in [function[1:] for function in functions] + MACRO.findall(code):
+                expansions[name].update(CALL.findall(body))
+
+    graph = {}
+    for path, own in defined.items():
+        used = {name: name for name in set(NAME.findall(codes[path])) - own}
+        pending = sorted(used.keys() & expansions.keys())
+        while pending:
+            outer = pending.pop()
+            for name in sorted(expansions.get(outer, set()) - used.keys() - own):
+                used[name] = used[outer]
+                pending.append(name)
+        graph[path] = {}
+        for name in used.keys() & home.keys():
+            if name + "(" in codes[path] or not is_variable(name, codes[path]):
+                graph[path].setdefault(home[name], {})[name] = used[name]
+    return graph
+
+
+def paths_from(start, graph):
+    """Map each file reachable from start to its predecessor on a shortest path."""
+    before, queue = {}, collections.deque([start])
+    while queue:
+        path = queue.popleft()
+        for other in sorted(graph[path]):
+            if other not in before:
+                before[other] = path
+                queue.append(other)
+    return before
+
+
+def tangles(graph):
+    """Yield (files that all reach each other, the shortest cycle among them)."""
+    reach = {path: paths_from(path, graph) for path in graph}
+    for group in sorted({tuple(sorted(other for other in reach[path] if path in reach[other])) for path in graph} - {()}):
+        cycles = []
+        for start in group:
+            cycle = [reach[start][start]]
+            while cycle[0] != start:
+                cycle.insert(0, reach[start][cycle[0]])
+            cycles.append(cycle)
+        yield group, min(cycles, key=len)
+
+
+def check(codes):
+    """Yield (path, line, text) for each edge of the shortest cycle of each tangle."""
+    graph = dependencies(codes)
+    known = [set(paragraph.split()) for paragraph in KNOWN.split("\n\n")]
+    for group, cycle in tangles(graph):
+        if any(files.issuperset(group) for files in known):
+            continue
+        more = f"; {len(group)} files depend on each other" if len(group) > len(cycle) else ""
+        for path, other in zip(cycle, cycle[1:] + cycle[:1]):
+            functions = graph[path][other]
+            first = next(match for match in NAME.finditer(codes[path]) if match.group(1) in functions.values())
+            yield path, codes[path].count("\n", 0, first.start()) + 1, \
+                f"call cycle: uses {', '.join(sorted(functions))} of {other}{more}"
