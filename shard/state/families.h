@@ -42,7 +42,7 @@ MUST_USE enum sg_err apply_requeue(struct apply *a);
 MUST_USE enum sg_err apply_propose(struct apply *a);
 MUST_USE enum sg_err apply_reject(struct apply *a);
 MUST_USE enum sg_err apply_rekey(struct apply *a);
-/* REKEY of a piece of a file that came from the bank (inbound_key.c). */
+/* REKEY of a piece of a file that came from the bank. */
 MUST_USE enum sg_err apply_rekey_inbound(struct apply *a);
 /* What is stored next is encrypted with this key: from the first of a newer one on, all
  * that was there before is to be, too (rekey.c). */

@@ -495,18 +495,6 @@ enum sg_err state_to_export(struct rows *r, const struct settings *s, int64_t no
 
 /* --- What is still known --------------------------------------------------------------- */
 
-enum sg_err state_file_removed(struct rows *r, uint64_t file, int64_t *time_ms)
-{
-    struct state_key key = key_number(TABLE_REMOVED, file);
-    struct span value;
-    enum sg_err err = rows_get(r, key_span(&key), &value);
-    if (err == SG_OK && value.n != 8) {
-        return store_corrupt(r, &key, "no time of a removed file");
-    }
-    *time_ms = err == SG_OK ? (int64_t)be64_get(value.p) : 0;
-    return err;
-}
-
 enum sg_err state_transfer_removed(struct rows *r, struct span id, struct removed_transfer *out)
 {
     struct fold_row fold;

@@ -1,11 +1,9 @@
 #include "shard/state/files/encrypted.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "proto/base/fault.h"
-#include "shard/state/files/push.h"
+#include "shard/state/files/outcome.h"
 
 CHECK_STATIC(ENCRYPTED_PIECE_BYTES < ENTRY_SIZE_MAX_BYTES / 2, "a piece is one entry");
 CHECK_STATIC(ENCRYPTED_SIZE_MAX_BYTES > FILE_LINES_MAX * (ACH_RECORD_SIZE + 2ull) * 16 / 9,

@@ -1,13 +1,11 @@
 #include "shard/state/files/push.h"
 
-#include <inttypes.h>
-
 #include "proto/base/fault.h"
+#include "shard/state/files/outcome.h"
+#include "shard/state/holds/hold.h"
 #include "shard/state/inbound/answer.h"
 #include "shard/state/rows/attempts.h"
-#include "shard/state/holds/hold.h"
 #include "shard/state/rows/life.h"
-#include "shard/state/files/partner.h"
 
 /* --- The one push --------------------------------------------------------------------- */
 
@@ -76,30 +74,6 @@ enum sg_err apply_pushing(struct apply *a, struct file_row *f)
 
 /* --- Taken back ------------------------------------------------------------------------- */
 
-/* What is staged under class full any leader of old can move at any moment: its leader must take it
- * back at the bank (step D). Under the other classes nobody moves it before PUSHING, which this
- * entry forbids from now on; and after it the file is at the bank, or on hold, within moments. */
-enum sg_err file_want_cancel(struct apply *a, struct file_row *f, struct span reason)
-{
-    struct attempt_row attempt;
-    struct state_key key = key_attempt(f->seal.file, f->staged_attempt);
-    enum sg_err err =
-        store_must(a->rows, &key, attempt_get(a->rows, f->seal.file, f->staged_attempt, &attempt));
-    if (err != SG_OK || attempt.pushed) {
-        return err;
-    }
-    f->reason = apply_text(a, reason, REASON_SIZE_MAX);
-    if (push_is_once(&attempt)) {
-        return file_abandon(a, f, "plain");
-    }
-    f->cancel_wanted = true;
-    err = store_put_file(a->rows, f);
-    if (err != SG_OK) {
-        return err;
-    }
-    return apply_event(a, "file.cancel_wanted", f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)));
-}
-
 enum sg_err cancel_staged(struct apply *a, struct file_row *f)
 {
     if (f->resolve == FILE_RESOLVE_UPLOADED || f->resolve == FILE_RESOLVE_RESEND) {
@@ -121,32 +95,6 @@ enum sg_err cancel_staged(struct apply *a, struct file_row *f)
 }
 
 /* --- Once more ------------------------------------------------------------------------- */
-
-enum sg_err push_again(struct apply *a, struct file_row *f)
-{
-    uint64_t number = f->staged_attempt != 0 ? f->staged_attempt : f->attempt;
-    if (file_is_acknowledged(f)) {
-        return answer_hold(a, f); /* The bank has said so since somebody wanted it to go again. */
-    }
-    f->staged_attempt = 0;
-    f->cancel_wanted = false;
-    f->verified = false;
-    f->uploaded_ms = 0;
-    f->confirmed_ms = 0;
-    f->confirmed_why = SPAN_NONE;
-    f->confirmed_by_totals = false;
-    file_move(f, FILE_SEALED);
-    enum sg_err err = store_put_file(a->rows, f);
-    if (err == SG_OK) { /* It may have been looked after to its end. */
-        err = store_mark(a->rows, key_number(TABLE_FILE_WORK, f->seal.file), SPAN_NONE);
-    }
-    err = err == SG_OK ? partner_again(a, f) : err;
-    if (err != SG_OK) {
-        return err;
-    }
-    return apply_event(a, "file.attempt_abandoned", f->seal.name,
-                       EVENT_FIELDS(event_number("attempt", number)));
-}
 
 /* Only a file that rests can be sent again: another one is on its way by itself. */
 static const char *judge_resend(const struct file_row *f)

@@ -1,5 +1,5 @@
 /* Files whose endpoint promises less than all, and files that are sent again (docs/upload.md).
- * For upload.c, push.c and answer.c only. */
+ * Private to shard/state/. */
 #ifndef SHARD_STATE_FILES_PUSH_H
 #define SHARD_STATE_FILES_PUSH_H
 
@@ -16,12 +16,5 @@ MUST_USE enum sg_err apply_pushing(struct apply *a, struct file_row *f);
 MUST_USE enum sg_err cancel_staged(struct apply *a, struct file_row *f);
 MUST_USE enum sg_err apply_resend(struct apply *a, struct file_row *f);
 MUST_USE enum sg_err apply_promise(struct apply *a);
-/* Nobody can deliver what was staged: the file goes out by a new attempt. */
-MUST_USE enum sg_err push_again(struct apply *a, struct file_row *f);
-
-/* Of upload.c: refuse what the file's state does not allow; end a hold as f->resolve says, now
- * or when its staged copy is taken back. */
-enum sg_err upload_refuse(struct apply *a, const struct file_row *f, const char *what);
-MUST_USE enum sg_err upload_end_hold(struct apply *a, struct file_row *f);
 
 #endif

@@ -2,57 +2,16 @@
 
 #include "proto/base/fault.h"
 #include "shard/state/families.h"
+#include "shard/state/files/encrypted.h"
+#include "shard/state/files/outcome.h"
+#include "shard/state/files/push.h"
+#include "shard/state/holds/hold.h"
 #include "shard/state/inbound/answer.h"
 #include "shard/state/rows/attempts.h"
-#include "shard/state/rows/counters.h"
-#include "shard/state/files/encrypted.h"
-#include "shard/state/holds/hold.h"
 #include "shard/state/rows/life.h"
-#include "shard/state/files/partner.h"
-#include "shard/state/files/push.h"
 
 /* One command about one file. The rules are those of the upload protocol: what
  * is staged is the only token that can ever become the file at the bank. */
-
-enum sg_err upload_refuse(struct apply *a, const struct file_row *f, const char *what)
-{
-    const char *note = f->cancel_wanted ? ", its cancel is under way" : "";
-    note = f->resolve != FILE_RESOLVE_NONE ? ", it is being resolved as " : note;
-    a->result.file = f->seal.file;
-    return apply_refuse(a, SG_CONFLICT, "%s refused: file " SPAN_FMT " is %s%s%s", what,
-                        SPAN_ARG(f->seal.name), file_state_name(f->state), note,
-                        file_resolve_name(f->resolve));
-}
-
-static enum sg_err get_attempt(struct apply *a, const struct file_row *f, uint64_t attempt,
-                               struct attempt_row *out)
-{
-    struct state_key key = key_attempt(f->seal.file, attempt);
-    return store_must(a->rows, &key, attempt_get(a->rows, f->seal.file, attempt, out));
-}
-
-/* Nothing is left to be done with the file, unless its bank has still to say that it has it. With one that stays
- * there never was. */
-static enum sg_err end_work(struct apply *a, const struct file_row *f)
-{
-    return file_is_unconfirmed(f) || f->stays
-               ? SG_OK
-               : store_unmark(a->rows, key_number(TABLE_FILE_WORK, f->seal.file));
-}
-
-/* The file has ended, not by the evidence of its upload. Attempts leave names in
- * staging: the work is over when VERIFIED says that those are removed. */
-static enum sg_err put_ended(struct apply *a, struct file_row *f)
-{
-    f->verified = f->attempts_count == 0;
-    enum sg_err err = store_put_file(a->rows, f);
-    return err == SG_OK && f->verified ? end_work(a, f) : err;
-}
-
-static int64_t time_of(const struct apply *a)
-{
-    return a->command->time_ms > 0 ? a->command->time_ms : 1;
-}
 
 /* --- Attempts ------------------------------------------------------------------ */
 
@@ -138,7 +97,7 @@ static enum sg_err apply_staged(struct apply *a, struct file_row *f)
     if (err != SG_OK || why != NULL) {
         return err != SG_OK ? err : apply_refuse(a, SG_CONFLICT, "staged refused: %s", why);
     }
-    err = get_attempt(a, f, number, &attempt);
+    err = file_get_attempt(a, f, number, &attempt);
     if (err != SG_OK) {
         return err;
     }
@@ -174,12 +133,6 @@ static const char *uploaded_note(const struct file_row *f)
     check_failed(__FILE__, __LINE__, "a decoded row has a resolve");
 }
 
-static enum sg_err file_ended(struct apply *a, struct file_row *f)
-{
-    enum sg_err err = hold_file_ended(a, f);
-    return err == SG_OK ? partner_ended(a, f) : err;
-}
-
 static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
 {
     uint64_t number = a->command->file.attempt;
@@ -194,7 +147,7 @@ static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
                             f->staged_attempt);
     }
     struct attempt_row attempt;
-    enum sg_err err = get_attempt(a, f, number, &attempt);
+    enum sg_err err = file_get_attempt(a, f, number, &attempt);
     if (err != SG_OK) {
         return err;
     }
@@ -202,7 +155,7 @@ static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
         return apply_refuse(a, SG_CONFLICT, "uploaded refused: attempt %" PRIu64 " was never pushed", number);
     }
     const char *note = uploaded_note(f);
-    f->uploaded_ms = time_of(a);
+    f->uploaded_ms = file_time(a);
     f->confirmed_ms = FAULT_BUG("confirmed-by-us") ? f->uploaded_ms : f->confirmed_ms;
     f->cancel_wanted = false;
     f->resolve = FILE_RESOLVE_NONE;
@@ -218,54 +171,6 @@ static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
 }
 
 /* --- The end of a file that never reached the bank --------------------------------- */
-
-enum sg_err file_abandon(struct apply *a, struct file_row *f, const char *note)
-{
-    f->staged_attempt = 0;
-    f->cancel_wanted = false;
-    f->abandoned_ms = time_of(a);
-    file_move(f, FILE_ABANDONED);
-    enum sg_err err = file_abandon_members(a, f);
-    if (err == SG_OK) {
-        err = put_ended(a, f);
-    }
-    if (err != SG_OK) {
-        return err;
-    }
-    err = apply_event(a, "file.abandoned", f->seal.name,
-                      EVENT_FIELDS(event_number("entries", f->seal.totals.entries),
-                                   event_span("reason", f->reason), event_number(note, 1)));
-    return err == SG_OK ? file_ended(a, f) : err;
-}
-
-/* The operator has looked at the bank: what it has is not our copy. */
-static enum sg_err resolve_uploaded(struct apply *a, struct file_row *f, const char *note)
-{
-    f->staged_attempt = 0;
-    f->uploaded_ms = time_of(a);
-    f->cancel_wanted = false;
-    file_move(f, FILE_UPLOADED);
-    enum sg_err err = put_ended(a, f);
-    if (err != SG_OK) {
-        return err;
-    }
-    err = apply_event(a, "file.resolved", f->seal.name,
-                      EVENT_FIELDS(event_span("reason", f->reason), event_number(note, 1)));
-    return err == SG_OK ? file_ended(a, f) : err;
-}
-
-/* The operator's word becomes the file's end. Only when no staged copy is left
- * that a leader of old could still deliver, or none that anybody can see. */
-static enum sg_err end_resolve(struct apply *a, struct file_row *f, const char *note)
-{
-    enum file_resolve as = f->resolve;
-    CHECK(as != FILE_RESOLVE_NONE);
-    f->resolve = FILE_RESOLVE_NONE;
-    if (as == FILE_RESOLVE_RESEND) {
-        return push_again(a, f);
-    }
-    return as == FILE_RESOLVE_UPLOADED ? resolve_uploaded(a, f, note) : answer_give_up(a, f, note);
-}
 
 static enum sg_err apply_abandoned(struct apply *a, struct file_row *f)
 {
@@ -290,7 +195,7 @@ static enum sg_err apply_abandoned(struct apply *a, struct file_row *f)
         return err;
     }
     if (f->resolve != FILE_RESOLVE_NONE) {
-        return end_resolve(a, f, "taken_back");
+        return file_end_resolve(a, f, "taken_back");
     }
     return f->cancel_wanted ? answer_give_up(a, f, "plain") : push_again(a, f);
 }
@@ -318,7 +223,7 @@ static enum sg_err apply_hold(struct apply *a, struct file_row *f)
         if (f->resolve == FILE_RESOLVE_ABANDONED && answer_tells(f)) {
             return answer_hold(a, f); /* It has told since the person's word. */
         }
-        return end_resolve(a, f, "staging_empty");
+        return file_end_resolve(a, f, "staging_empty");
     }
     f->reason = apply_text(a, a->command->file.reason, REASON_SIZE_MAX);
     file_move(f, FILE_HOLD);
@@ -356,7 +261,7 @@ static enum sg_err apply_verified(struct apply *a, struct file_row *f)
         err = store_put_file(a->rows, f);
     }
     if (err == SG_OK) {
-        err = end_work(a, f);
+        err = file_end_work(a, f);
     }
     if (err != SG_OK) {
         return err;
@@ -390,47 +295,6 @@ static enum sg_err apply_file_cancel(struct apply *a, struct file_row *f)
     check_failed(__FILE__, __LINE__, "a decoded row has a state");
 }
 
-/* A leader that was paused right before its rename can still deliver the staged
- * copy, whatever the log says: it is taken back (step D) before the file ends. Not where
- * there is none, or where nobody was ever allowed to push it. */
-enum sg_err upload_end_hold(struct apply *a, struct file_row *f)
-{
-    struct attempt_row attempt = {.promise = BANK_CLASS_DIRECT};
-    if (f->staged_attempt != 0 && !FAULT_BUG("resolve-at-once")) {
-        enum sg_err err = get_attempt(a, f, f->staged_attempt, &attempt);
-        if (err != SG_OK) {
-            return err;
-        }
-    }
-    if (attempt.promise == BANK_CLASS_DIRECT || (push_is_once(&attempt) && !attempt.pushed)) {
-        return end_resolve(a, f, "plain");
-    }
-    f->cancel_wanted = true;
-    file_move(f, FILE_STAGED);
-    enum sg_err err = store_put_file(a->rows, f);
-    if (err != SG_OK) {
-        return err;
-    }
-    const char *as = file_resolve_name(f->resolve);
-    return apply_event(a, "file.resolving", f->seal.name,
-                       EVENT_FIELDS(event_text("as", as), event_span("reason", f->reason)));
-}
-
-/* A verified file of an endpoint without "confirm" has ended its work before anybody confirms it. */
-enum sg_err file_confirm(struct apply *a, struct file_row *f, struct span why)
-{
-    bool was_owed = file_is_unconfirmed(f);
-    f->confirmed_ms = time_of(a);
-    f->confirmed_why = apply_text(a, why, REASON_SIZE_MAX);
-    enum sg_err err = store_put_file(a->rows, f);
-    if (err == SG_OK && f->verified && was_owed) {
-        err = end_work(a, f);
-    }
-    return err != SG_OK ? err
-                        : apply_event(a, "file.confirmed", f->seal.name,
-                                      EVENT_FIELDS(event_span("reason", f->confirmed_why)));
-}
-
 static enum sg_err apply_resolve(struct apply *a, struct file_row *f)
 {
     bool is_confirmed = a->command->file.confirmed;
@@ -456,7 +320,7 @@ static enum sg_err apply_resolve(struct apply *a, struct file_row *f)
         return answer_refuse(a, f, "resolve");
     }
     if (is_confirmed) { /* It counts once the file has ended as uploaded. */
-        f->confirmed_ms = time_of(a);
+        f->confirmed_ms = file_time(a);
         f->confirmed_why = apply_text(a, a->command->file.reason, REASON_SIZE_MAX);
     }
     f->resolve = as;

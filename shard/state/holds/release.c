@@ -4,23 +4,11 @@
 
 #include "shard/state/families.h"
 #include "shard/state/holds/hold.h"
-#include "shard/state/holds/hold_part.h"
 #include "shard/state/rows/life.h"
 
 static bool is_same_window(const struct window_id *a, const struct window_id *b)
 {
     return a->day.n == b->day.n && strcmp(a->name, b->name) == 0;
-}
-
-bool hold_is_unseen(const struct apply *a, uint64_t index)
-{
-    return a->command->proposal != 0 && index > a->command->proposal;
-}
-
-enum sg_err hold_refuse_unseen(struct apply *a)
-{
-    return apply_refuse(a, SG_REFUSED,
-                        "it was held anew since this was proposed: reject this, and propose it again");
 }
 
 /* What a RELEASE is about. */

@@ -3,10 +3,9 @@
 #include <inttypes.h>
 
 #include "proto/base/fault.h"
-#include "shard/state/rows/attempts.h"
-#include "shard/state/rows/life.h"
-#include "shard/state/files/partner.h"
+#include "shard/state/files/outcome.h"
 #include "shard/state/files/push.h"
+#include "shard/state/rows/attempts.h"
 
 void answer_forget(struct file_row *f)
 {
@@ -73,26 +72,6 @@ static const char *needs_person(const struct file_row *f, enum file_answer befor
 
 /* --- One answer ---------------------------------------------------------------------------------------- */
 
-static const char was_there[] = "the bank says that it has this file from an earlier attempt";
-
-enum sg_err answer_hold(struct apply *a, struct file_row *f)
-{
-    f->reason = span_str(was_there);
-    f->resolve = FILE_RESOLVE_NONE;
-    f->staged_attempt = 0;
-    f->cancel_wanted = false;
-    file_move(f, FILE_HOLD);
-    enum sg_err err = store_put_file(a->rows, f);
-    return err == SG_OK
-               ? apply_event(a, "file.hold", f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)))
-               : err;
-}
-
-enum sg_err answer_give_up(struct apply *a, struct file_row *f, const char *note)
-{
-    return file_is_acknowledged(f) ? answer_hold(a, f) : file_abandon(a, f, note);
-}
-
 /* A copy that is staged once more. Of class full any leader can deliver it at any moment, or just has, which is what the
  * bank may speak of: it is taken back, if it is still there, and then on hold. */
 static enum sg_err stop_staged(struct apply *a, struct file_row *f)
@@ -107,7 +86,7 @@ static enum sg_err stop_staged(struct apply *a, struct file_row *f)
     if (push_is_once(&attempt)) {
         return answer_hold(a, f);
     }
-    f->reason = span_str(was_there);
+    f->reason = span_str(FILE_WAS_THERE);
     f->cancel_wanted = true;
     return apply_event(a, "file.cancel_wanted", f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)));
 }

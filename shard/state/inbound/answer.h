@@ -17,11 +17,6 @@ MUST_USE enum sg_err answer_read(struct rows *r, const struct settings *s, const
 MUST_USE enum sg_err answer_apply(struct apply *a, const struct inbound_row *f, uint64_t *odd);
 /* It is sent anew: what was said before is said of that no more. */
 void answer_forget(struct file_row *f);
-/* Nobody can deliver what was staged, if anything was. The bank has f all the same: a person decides. f is SEALED, CLAIMED
- * or STAGED, and not being resolved. */
-MUST_USE enum sg_err answer_hold(struct apply *a, struct file_row *f);
-/* file_abandon(), unless the bank has said meanwhile that it has it: answer_hold(). */
-MUST_USE enum sg_err answer_give_up(struct apply *a, struct file_row *f, const char *note);
 /* The bank has f by its own word, about the file or about a payment in it. */
 bool answer_tells(const struct file_row *f);
 /* Whoever gives up what the bank has may pay it twice. */

@@ -46,7 +46,7 @@ MUST_USE enum sg_err state_inbound_compare(struct rows *r, const struct inbound_
 void state_inbound_pack(const struct keyring *keys, uint32_t key, uint64_t group, const struct sha256 *sha256,
                         uint64_t from, struct span data, struct bytes *out);
 
-/* --- Encrypted with keys (inbound_key.c) -------------------------------------------------------- */
+/* --- Encrypted with keys ------------------------------------------------------------------------ */
 
 /* How many have pieces under a key before this one. */
 MUST_USE enum sg_err state_inbound_older(struct rows *r, uint32_t key, uint64_t *count);
@@ -66,10 +66,6 @@ MUST_USE enum sg_err inbound_read_up_to(struct apply *a, struct inbound_row *f,
 MUST_USE enum sg_err inbound_done(struct apply *a, struct inbound_row *f, enum inbound_kind found);
 /* The same: nobody can read on from here. why: for people, who can have it tried again. */
 MUST_USE enum sg_err inbound_failed(struct apply *a, struct inbound_row *f, struct span why);
-
-/* Its first piece has come, under this key; and its last one has gone. */
-MUST_USE enum sg_err inbound_keyed(struct apply *a, struct inbound_row *f, uint32_t key);
-MUST_USE enum sg_err inbound_unkeyed(struct apply *a, const struct inbound_row *f);
 
 /* --- What goes (retention.c) ----------------------------------------------------------------------- */
 

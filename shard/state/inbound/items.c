@@ -1,8 +1,7 @@
 /* Questions about what came back, and what of it goes. */
-#include "shard/ach/format/records.h"
-#include "shard/state/rows/effect.h"
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/inbound/returns.h"
+#include "shard/state/rows/effect.h"
 
 #define EXPIRY_LOOKS 1000 /* At items that wait for a person, by one command. */
 
@@ -21,6 +20,14 @@ enum sg_err state_item(struct rows *r, uint64_t number, struct arena *a, struct 
     struct span value;
     enum sg_err err = rows_get(r, key_span(&key), &value);
     return err == SG_OK ? item_of(r, number, value, a, out) : err;
+}
+
+enum sg_err items_put(struct apply *a, const struct item_row *row)
+{
+    struct state_key key = key_number(TABLE_ITEMS, row->number);
+    bytes_clear(&a->scratch);
+    item_row_encode(row, &a->scratch);
+    return rows_put(a->rows, key_span(&key), span_bytes(&a->scratch));
 }
 
 static bool is_in(enum item_list list, const struct item_row *row)

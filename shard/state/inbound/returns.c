@@ -70,14 +70,6 @@ const char *item_advice(const struct item_row *item)
     return "";
 }
 
-enum sg_err items_put(struct apply *a, const struct item_row *row)
-{
-    struct state_key key = key_number(TABLE_ITEMS, row->number);
-    bytes_clear(&a->scratch);
-    item_row_encode(row, &a->scratch);
-    return rows_put(a->rows, key_span(&key), span_bytes(&a->scratch));
-}
-
 /* Nothing has changed by it: a person must hear of it. The id is that of the payment that it names, right or wrong. */
 static enum sg_err except(struct matching *m, const struct item_row *row)
 {

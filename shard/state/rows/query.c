@@ -1,4 +1,5 @@
 /* Questions about settings, transfers, windows, files and events. */
+#include <stddef.h>
 #include <string.h>
 
 #include "shard/state/rows/attempts.h"
@@ -8,51 +9,6 @@
 enum sg_err state_counters(struct rows *r, struct counters_row *out)
 {
     return store_get_counters(r, out);
-}
-
-uint32_t state_level(const struct counters_row *counters)
-{
-    return counters->level == 0 ? LEVEL_MIN : counters->level;
-}
-
-static enum sg_err settings_at(struct rows *r, uint64_t version, uint32_t level, struct arena *a,
-                               struct settings *out)
-{
-    struct state_key key = key_number(TABLE_SETTINGS, version);
-    struct span value;
-    enum sg_err err = rows_get(r, key_span(&key), &value);
-    if (err == SG_OK) {
-        err = store_decoded(r, &key, "settings", settings_decode(arena_dup(a, value), a, out));
-    }
-    out->level = level;
-    return err;
-}
-
-enum sg_err state_settings_at(struct rows *r, uint64_t version, uint32_t level, struct arena *a,
-                              struct settings *out)
-{
-    struct counters_row counters;
-    enum sg_err err = level != 0 ? SG_OK : store_get_counters(r, &counters);
-    if (err != SG_OK) {
-        return err;
-    }
-    return settings_at(r, version, level != 0 ? level : state_level(&counters), a, out);
-}
-
-enum sg_err state_settings(struct rows *r, uint32_t level, struct arena *a, struct settings *out)
-{
-    struct counters_row counters;
-    enum sg_err err = store_get_counters(r, &counters);
-    if (err != SG_OK) {
-        return err;
-    }
-    if (counters.settings_version == 0) {
-        return SG_NOTFOUND;
-    }
-    struct state_key key = key_number(TABLE_SETTINGS, counters.settings_version);
-    return store_must(
-        r, &key,
-        settings_at(r, counters.settings_version, level != 0 ? level : state_level(&counters), a, out));
 }
 
 /* --- Lists ---------------------------------------------------------------------- */
@@ -424,6 +380,51 @@ enum sg_err state_files_open_work(struct rows *r, struct arena *a, struct file_r
 enum sg_err state_file_members(struct rows *r, uint64_t file, struct arena *a, uint64_t **out, size_t *count)
 {
     return store_get_members(r, file, a, out, count);
+}
+
+enum sg_err state_file_members_from(struct rows *r, uint64_t file, uint64_t place, struct arena *a,
+                                    uint64_t **out, size_t *count)
+{
+    struct members_row row = {.count = 0};
+    enum sg_err err = store_get_members_at(r, file, place, a, &row);
+    bool is_there = err == SG_OK && place - row.first < row.count;
+    *count = is_there ? row.count - (size_t)(place - row.first) : 0;
+    *out = is_there ? row.seqs + (place - row.first) : NULL;
+    return err;
+}
+
+/* Kept numbers ascend, so a member stands no further back than it would without gaps: that place is tried first. */
+enum sg_err state_member_of_trace(struct rows *r, const struct command_seal *file, uint32_t trace,
+                                  uint64_t *seq)
+{
+    struct arena a = ARENA_INIT;
+    enum sg_err err = SG_OK;
+    uint64_t low = 0;
+    uint64_t high = seal_has_trace(file, trace) ? trace - file->trace_start + 1 : 0;
+    high = high < file->totals.entries ? high : file->totals.entries;
+    *seq = 0;
+    for (uint64_t place = high - 1; low < high && *seq == 0; place = low + (high - low) / 2) {
+        struct transfer_row row;
+        struct transfer t = {.trace_sequence = trace};
+        uint64_t *members = NULL;
+        size_t count = 0;
+        arena_reset(&a);
+        err = state_file_members_from(r, file->file, place, &a, &members, &count);
+        if (err == SG_OK && count > 0 && file->trace_last != 0) {
+            struct state_key key = key_number(TABLE_TRANSFERS, members[0]);
+            err = store_get_transfer(r, members[0], &a, &row);
+            err =
+                err == SG_OK ? store_decoded(r, &key, "transfer", transfer_decode(row.encoded, &a, &t)) : err;
+        }
+        if (err != SG_OK || count == 0) {
+            break;
+        }
+        *seq = t.trace_sequence == trace ? members[0] : 0;
+        low = t.trace_sequence < trace ? place + 1 : low;
+        high = t.trace_sequence > trace ? place : high;
+    }
+    arena_release(&a);
+    return err == SG_NOTFOUND ? SG_OK : err; /* The file goes after its retention. */
 }
 
 enum sg_err state_promise(struct rows *r, struct span stream, struct arena *a, struct promise_row *out)

@@ -1,67 +1,11 @@
 #include "shard/state/rows/store.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "proto/base/fault.h"
 #include "shard/ach/rules/stream.h"
 
-enum sg_err store_corrupt(struct rows *r, const struct state_key *key, const char *why)
-{
-    return kv_corrupt(r->kv, KV_STATE, key_span(key), why);
-}
-
-enum sg_err state_newer(const struct rows *r, const char *what, uint32_t level, struct span program)
-{
-    char needed[NAME_SIZE_MAX + 32] = "a later program";
-    char name[NAME_SIZE_MAX + 1], is[32] = "";
-    if (program.n > 0) {
-        (void)snprintf(needed, sizeof needed, "shardgated %s or later",
-                       span_cstr(program, name, sizeof name));
-    } else if (level != 0 && level_program(level) != NULL) {
-        (void)snprintf(needed, sizeof needed, "shardgated %s or later", level_program(level));
-    }
-    if (level != 0) {
-        (void)snprintf(is, sizeof is, " is of level %u and", level);
-    }
-    return kv_newer(
-        "%s%s needs %s; this program speaks levels %u to %u. Nothing is damaged: start that program on "
-        "this node, it goes on from here",
-        what, is, needed, LEVEL_MIN, r->level_max);
-}
-
-enum sg_err store_decoded(struct rows *r, const struct state_key *key, const char *what, enum sg_err err)
-{
-    if (err == SG_OK) {
-        return SG_OK;
-    }
-    return err == SG_UNSUPPORTED ? state_newer(r, what, 0, SPAN_NONE) : store_corrupt(r, key, what);
-}
-
-enum sg_err store_must(struct rows *r, const struct state_key *key, enum sg_err err)
-{
-    return err == SG_NOTFOUND ? store_corrupt(r, key, "missing row") : err;
-}
-
 /* --- Index entries ----------------------------------------------------------- */
-
-enum sg_err store_mark(struct rows *r, struct state_key key, struct span value)
-{
-    return rows_put(r, key_span(&key), value);
-}
-
-enum sg_err store_unmark(struct rows *r, struct state_key key)
-{
-    return rows_del(r, key_span(&key));
-}
-
-enum sg_err store_has(struct rows *r, struct state_key key, bool *found)
-{
-    struct span value;
-    enum sg_err err = rows_get(r, key_span(&key), &value);
-    *found = err == SG_OK;
-    return err == SG_NOTFOUND ? SG_OK : err;
-}
 
 static enum sg_err put_and_release(struct rows *r, const struct state_key *key, struct bytes *value)
 {
@@ -106,6 +50,53 @@ enum sg_err store_put_counters(struct rows *r, const struct counters_row *c)
     struct bytes value = BYTES_NONE;
     counters_row_encode(c, &value);
     return put_and_release(r, &key, &value);
+}
+
+/* --- Settings ---------------------------------------------------------------------- */
+
+uint32_t state_level(const struct counters_row *counters)
+{
+    return counters->level == 0 ? LEVEL_MIN : counters->level;
+}
+
+static enum sg_err settings_at(struct rows *r, uint64_t version, uint32_t level, struct arena *a,
+                               struct settings *out)
+{
+    struct state_key key = key_number(TABLE_SETTINGS, version);
+    struct span value;
+    enum sg_err err = rows_get(r, key_span(&key), &value);
+    if (err == SG_OK) {
+        err = store_decoded(r, &key, "settings", settings_decode(arena_dup(a, value), a, out));
+    }
+    out->level = level;
+    return err;
+}
+
+enum sg_err state_settings_at(struct rows *r, uint64_t version, uint32_t level, struct arena *a,
+                              struct settings *out)
+{
+    struct counters_row counters;
+    enum sg_err err = level != 0 ? SG_OK : store_get_counters(r, &counters);
+    if (err != SG_OK) {
+        return err;
+    }
+    return settings_at(r, version, level != 0 ? level : state_level(&counters), a, out);
+}
+
+enum sg_err state_settings(struct rows *r, uint32_t level, struct arena *a, struct settings *out)
+{
+    struct counters_row counters;
+    enum sg_err err = store_get_counters(r, &counters);
+    if (err != SG_OK) {
+        return err;
+    }
+    if (counters.settings_version == 0) {
+        return SG_NOTFOUND;
+    }
+    struct state_key key = key_number(TABLE_SETTINGS, counters.settings_version);
+    return store_must(
+        r, &key,
+        settings_at(r, counters.settings_version, level != 0 ? level : state_level(&counters), a, out));
 }
 
 enum sg_err store_get_window_settings(struct rows *r, const struct window_row *w, uint32_t level,
@@ -405,6 +396,18 @@ enum sg_err store_put_file(struct rows *r, const struct file_row *row)
     struct bytes value = BYTES_NONE;
     file_row_encode(row, &value);
     return put_and_release(r, &key, &value);
+}
+
+enum sg_err state_file_removed(struct rows *r, uint64_t file, int64_t *time_ms)
+{
+    struct state_key key = key_number(TABLE_REMOVED, file);
+    struct span value;
+    enum sg_err err = rows_get(r, key_span(&key), &value);
+    if (err == SG_OK && value.n != 8) {
+        return store_corrupt(r, &key, "no time of a removed file");
+    }
+    *time_ms = err == SG_OK ? (int64_t)be64_get(value.p) : 0;
+    return err;
 }
 
 enum sg_err store_get_draft(struct rows *r, struct arena *a, struct draft_row *out)

@@ -1,0 +1,59 @@
+/* Operations on a single record of any table: damage reports and index entries (store.h). */
+#include <stdio.h>
+
+#include "shard/state/rows/store.h"
+
+enum sg_err store_corrupt(struct rows *r, const struct state_key *key, const char *why)
+{
+    return kv_corrupt(r->kv, KV_STATE, key_span(key), why);
+}
+
+enum sg_err state_newer(const struct rows *r, const char *what, uint32_t level, struct span program)
+{
+    char needed[NAME_SIZE_MAX + 32] = "a later program";
+    char name[NAME_SIZE_MAX + 1], is[32] = "";
+    if (program.n > 0) {
+        (void)snprintf(needed, sizeof needed, "shardgated %s or later",
+                       span_cstr(program, name, sizeof name));
+    } else if (level != 0 && level_program(level) != NULL) {
+        (void)snprintf(needed, sizeof needed, "shardgated %s or later", level_program(level));
+    }
+    if (level != 0) {
+        (void)snprintf(is, sizeof is, " is of level %u and", level);
+    }
+    return kv_newer(
+        "%s%s needs %s; this program speaks levels %u to %u. Nothing is damaged: start that program on "
+        "this node, it goes on from here",
+        what, is, needed, LEVEL_MIN, r->level_max);
+}
+
+enum sg_err store_decoded(struct rows *r, const struct state_key *key, const char *what, enum sg_err err)
+{
+    if (err == SG_OK) {
+        return SG_OK;
+    }
+    return err == SG_UNSUPPORTED ? state_newer(r, what, 0, SPAN_NONE) : store_corrupt(r, key, what);
+}
+
+enum sg_err store_must(struct rows *r, const struct state_key *key, enum sg_err err)
+{
+    return err == SG_NOTFOUND ? store_corrupt(r, key, "missing row") : err;
+}
+
+enum sg_err store_mark(struct rows *r, struct state_key key, struct span value)
+{
+    return rows_put(r, key_span(&key), value);
+}
+
+enum sg_err store_unmark(struct rows *r, struct state_key key)
+{
+    return rows_del(r, key_span(&key));
+}
+
+enum sg_err store_has(struct rows *r, struct state_key key, bool *found)
+{
+    struct span value;
+    enum sg_err err = rows_get(r, key_span(&key), &value);
+    *found = err == SG_OK;
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
