@@ -1,11 +1,41 @@
-/* The orderly end of a node.
+/* A formed node starts to run, and later shuts down in order.
  *
  * Each lane leaves on its own loop (lane_leave.c). Once all have left, a note goes
  * to every lane and back behind whatever was posted before, so that nothing is on
  * its way between loops when the owner hears that the node has left. */
 #include "proto/base/mem.h"
 #include "supervisor/base/batch_cache.h"
+#include "supervisor/node/control/reconcile.h"
+#include "supervisor/node/node.h"
 #include "supervisor/node/node_impl.h"
+
+static void lane_open_run(struct task *t)
+{
+    struct lane *l = CONTAINER_OF(t, struct lane, tick);
+    lane_open_all(l);
+}
+
+void node_run(struct node *n)
+{
+    struct log_scope scope = node_scope(n);
+    char why[256];
+    enum sg_err err;
+
+    CHECK(n->formed);
+    n->state = NODE_RUNNING;
+    lane_open_all(&n->lanes[0]);
+    for (size_t i = 1; i < n->options.lanes_count; i++) {
+        n->lanes[i].tick.run = lane_open_run;
+        loop_post(n->lanes[i].loop, &n->lanes[i].tick);
+    }
+    err = reconcile_open_catalog(n, why, sizeof why);
+    if (err != SG_OK) {
+        node_fatal(n, err, why);
+        return;
+    }
+    logger_line(LOG_INFO, &scope, "node.running", "groups=%zu", n->lanes[0].slots_count);
+    members_tick(n);
+}
 
 /* On lane 0. */
 static void drained_run(struct task *t)

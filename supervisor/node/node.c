@@ -5,57 +5,15 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/base/batch_cache.h"
-#include "supervisor/node/requests/call.h"
 #include "supervisor/node/cluster/forming.h"
 #include "supervisor/node/cluster/identity.h"
 #include "supervisor/node/cluster/known.h"
-#include "supervisor/node/node_impl.h"
+#include "supervisor/node/cluster/node_keys.h"
+#include "supervisor/node/cluster/upgrade.h"
 #include "supervisor/node/control/reconcile.h"
 #include "supervisor/node/control/rehearse.h"
-#include "supervisor/node/cluster/node_keys.h"
 #include "supervisor/node/control/steer.h"
-#include "supervisor/node/cluster/upgrade.h"
-
-static const char *const state_names[NODE_STATES] = {
-    [NODE_FORMING] = "forming", [NODE_RUNNING] = "running", [NODE_REFUSED] = "refused",
-    [NODE_LEAVING] = "leaving", [NODE_LEFT] = "left",
-};
-
-const char *node_state_name(enum node_state s)
-{
-    CHECK(s > 0);
-    CHECK(s < NODE_STATES);
-    return state_names[s];
-}
-
-enum node_state node_state(const struct node *n)
-{
-    return n->state;
-}
-
-uint32_t node_level_max(const struct node *n)
-{
-    return n->options.level_max != 0 ? n->options.level_max : LEVEL_MAX;
-}
-
-struct log_scope node_scope(const struct node *n)
-{
-    return (struct log_scope){.node = n->self->name};
-}
-
-struct lane *node_lane_of(struct node *n, uint64_t group)
-{
-    unsigned own = relocate_own_lane(n, group);
-    return &n->lanes[own != 0 ? own
-                              : own_lanes_spread(group, n->options.lanes_count - n->options.own_lanes_count)];
-}
-
-void node_fatal(struct node *n, enum sg_err err, const char *why)
-{
-    struct log_scope scope = node_scope(n);
-    logger_line(LOG_ERROR, &scope, "node.fatal", "err=%s why=%s", sg_err_name(err), LOG_TEXT(why));
-    n->options.on_fatal(n->options.impl, err, why);
-}
+#include "supervisor/node/node_impl.h"
 
 static enum sg_err options_check(const struct node_options *o, char *why, size_t why_size)
 {
@@ -151,6 +109,7 @@ static void lanes_init(struct node *n)
                                           .is_idle = lane_is_done,
                                           .placed = placing_told,
                                           .is_home = lane_is_home,
+                                          .note_journal = identity_note_journal,
                                           .left = node_lane_left},
                                .impl = n};
     for (unsigned i = 0; i < n->options.lanes_count; i++) {
@@ -159,10 +118,18 @@ static void lanes_init(struct node *n)
     }
 }
 
-/* No two requests of all nodes have one number, nor over restarts, with less than a million a second. */
-void node_number_calls(struct node *n)
+static void open_stored_group(struct node *n, uint64_t group)
 {
-    n->calls_number = n->self->id << 56 | n->started_wall_ms / 1000 << 20;
+    if (group == AUDIT_GROUP) {
+        n->audit.is_stored = true;
+        audit_group_look(n);
+    } else if (n->catalog == NULL) {
+        char why[256];
+        enum sg_err err = reconcile_open_catalog(n, why, sizeof why);
+        if (err != SG_OK) {
+            node_fatal(n, err, why);
+        }
+    }
 }
 
 enum sg_err node_new(const struct node_options *options, struct node **out, char *why, size_t why_size)
@@ -207,7 +174,9 @@ enum sg_err node_new(const struct node_options *options, struct node **out, char
     known_count_clocks(n);
     lanes_init(n);
     forming_init(n);
-    audit_init(n);
+    audit_init(n, &(struct audit_router){.start = route_start, .request = route_own});
+    audit_group_init(n);
+    n->placing.on_stored = open_stored_group;
     if (n->self->id == NODE_ID_JOINS) {
         (void)snprintf(
             n->refusal, sizeof n->refusal,
@@ -254,34 +223,6 @@ void node_start(struct node *n)
     }
     n->heartbeat.run = heartbeat_run;
     loop_after(n->lanes[0].loop, &n->heartbeat, 0);
-}
-
-static void lane_open_run(struct task *t)
-{
-    struct lane *l = CONTAINER_OF(t, struct lane, tick);
-    lane_open_all(l);
-}
-
-void node_run(struct node *n)
-{
-    struct log_scope scope = node_scope(n);
-    char why[256];
-    enum sg_err err;
-
-    CHECK(n->formed);
-    n->state = NODE_RUNNING;
-    lane_open_all(&n->lanes[0]);
-    for (size_t i = 1; i < n->options.lanes_count; i++) {
-        n->lanes[i].tick.run = lane_open_run;
-        loop_post(n->lanes[i].loop, &n->lanes[i].tick);
-    }
-    err = reconcile_open_catalog(n, why, sizeof why);
-    if (err != SG_OK) {
-        node_fatal(n, err, why);
-        return;
-    }
-    logger_line(LOG_INFO, &scope, "node.running", "groups=%zu", n->lanes[0].slots_count);
-    members_tick(n);
 }
 
 /* --- Frames ------------------------------------------------------------------ */
@@ -504,54 +445,6 @@ out:
 
 /* --- Peers ------------------------------------------------------------------- */
 
-struct peer_note {
-    struct task task;
-    struct lane *lane;
-    uint64_t peer;
-    struct proof proof; /* For prove_run(). */
-    void (*tell)(struct lane *l, uint64_t peer);
-};
-
-static void peer_note_run(struct task *t)
-{
-    struct peer_note *note = CONTAINER_OF(t, struct peer_note, task);
-    note->tell(note->lane, note->peer);
-    mem_free(note);
-}
-
-void node_lanes_tell(struct node *n, uint64_t peer, void (*tell)(struct lane *l, uint64_t peer))
-{
-    tell(&n->lanes[0], peer);
-    for (size_t i = 1; i < n->options.lanes_count; i++) {
-        struct peer_note *note = mem_zalloc(1, sizeof *note);
-        note->lane = &n->lanes[i];
-        note->peer = peer;
-        note->tell = tell;
-        note->task.run = peer_note_run;
-        loop_post(n->lanes[i].loop, &note->task);
-    }
-}
-
-static void prove_run(struct task *t)
-{
-    struct peer_note *note = CONTAINER_OF(t, struct peer_note, task);
-    outbox_prove(note->lane->outbox, note->peer, &note->proof);
-    mem_free(note);
-}
-
-void node_lanes_prove(struct node *n, uint64_t peer, const struct proof *proof)
-{
-    outbox_prove(n->lanes[0].outbox, peer, proof);
-    for (size_t i = 1; i < n->options.lanes_count; i++) {
-        struct peer_note *note = mem_zalloc(1, sizeof *note);
-        note->lane = &n->lanes[i];
-        note->peer = peer;
-        note->proof = *proof;
-        note->task.run = prove_run;
-        loop_post(n->lanes[i].loop, &note->task);
-    }
-}
-
 static bool is_other_member(const struct node *n, uint64_t peer)
 {
     return node_founder(n, peer) != NULL && peer != n->self->id && n->state != NODE_LEFT;
@@ -577,4 +470,32 @@ void node_peer_down(struct node *n, uint64_t peer)
         forming_peer_down(n, &n->members[peer - 1]);
         node_lanes_tell(n, peer, lane_peer_down);
     }
+}
+
+/* --- Status reported by the process ------------------------------------------------ */
+
+void node_backup_trouble(struct node *n, const char *why)
+{
+    (void)snprintf(n->backup_why, sizeof n->backup_why, "%s", why);
+}
+
+void node_backup_taken(struct node *n, int64_t taken_ms)
+{
+    n->backup_ms = taken_ms;
+}
+
+void node_intake_trouble(struct node *n, const char *why)
+{
+    (void)snprintf(n->intake_why, sizeof n->intake_why, "%s", why);
+}
+
+void node_certificate(struct node *n, int64_t expires_s, const char *why)
+{
+    n->certificate_expires_s = expires_s;
+    (void)snprintf(n->certificate_why, sizeof n->certificate_why, "%s", why);
+}
+
+void node_participants_trouble(struct node *n, const char *why)
+{
+    (void)snprintf(n->participants_why, sizeof n->participants_why, "%s", why);
 }

@@ -96,27 +96,50 @@ struct node {
     uint64_t dropped_logged_ms; /* Of frames that are not for us. */
 };
 
+/* --- context.c --- */
+
 struct log_scope node_scope(const struct node *n);
 void node_number_calls(struct node *n);
 /* The highest level that this node speaks. Any thread. */
 uint32_t node_level_max(const struct node *n);
 const struct founder *node_founder(const struct node *n, uint64_t id);
 const struct founder *node_founder_named(const struct node *n, struct span name);
+/* Return the highest node id in use. Any thread. */
+size_t node_known_count(const struct node *n);
+/* The member with the next higher id, from 0 on; 0: there is none. */
+uint64_t node_after(const struct node *n, uint64_t id);
+/* All but this one, at most so many, each node from another beginning; returns how many. */
+size_t node_others(const struct node *n, uint64_t *out, size_t most);
+/* It has a data directory. */
+bool node_has_come(const struct node *n, uint64_t id);
+/* It follows on another site. */
+bool node_is_standby(const struct node *n, uint64_t id);
+/* Members that count for a majority: they have come, and are no standbys. */
+size_t node_members_count(const struct node *n);
+bool node_is_counted(const struct node *n, uint64_t id);
+
+/* Set which groups have a lane of their own, as the first store records it. */
+void node_set_own_lanes(struct node *n, const struct own_lanes *own_lanes);
+/* The lane that the group has for itself; 0: it shares one. Any thread. */
+unsigned relocate_own_lane(const struct node *n, uint64_t group);
 struct lane *node_lane_of(struct node *n, uint64_t group);
 /* Any thread. */
 void node_fatal(struct node *n, enum sg_err err, const char *why);
-/* All groups found in the stores are opened; the catalog last, because its
- * orders are for groups that are open or not there. */
-void node_run(struct node *n);
 /* Tell every lane on its own loop. */
 void node_lanes_tell(struct node *n, uint64_t peer, void (*tell)(struct lane *l, uint64_t peer));
 /* What frames to this peer must show from now on, on every lane. */
 void node_lanes_prove(struct node *n, uint64_t peer, const struct proof *proof);
-/* A lane is through with leaving; on its own loop. */
-void node_lane_left(void *impl, struct lane *l);
 
 /* Another node's words before they go into JSON and logs: what is not printable
  * ASCII becomes '?'. Returns text. */
 char *node_clean_text(char *text);
+
+/* --- lifecycle.c --- */
+
+/* All groups found in the stores are opened; the catalog last, because its
+ * orders are for groups that are open or not there. */
+void node_run(struct node *n);
+/* A lane is through with leaving; on its own loop. */
+void node_lane_left(void *impl, struct lane *l);
 
 #endif

@@ -33,7 +33,6 @@
 #include <string.h>
 
 #include "proto/base/fault.h"
-#include "proto/base/mem.h"
 #include "proto/level.h"
 #include "storage/log.h"
 #include "supervisor/node/cluster/identity.h"
@@ -76,16 +75,10 @@ static struct digest founders_digest(const struct node *n)
 
 /* --- Proofs ------------------------------------------------------------------- */
 
-void forming_expect(struct node *n, struct node_member *m)
-{
-    be64_put(m->ours.b, loop_random(n->lanes[0].loop));
-    be64_put(m->ours.b + 8, loop_random(n->lanes[0].loop));
-}
-
 void forming_init(struct node *n)
 {
     for (size_t i = 0; i < n->options.founders_count; i++) {
-        forming_expect(n, &n->members[i]);
+        member_new_proof(n, &n->members[i]);
     }
 }
 

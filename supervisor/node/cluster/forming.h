@@ -9,8 +9,6 @@ struct node_member;
 
 /* What this process will ask the other founders to show. Once, before anything else. */
 void forming_init(struct node *n);
-/* The same of one that came later. */
-void forming_expect(struct node *n, struct node_member *m);
 /* A HELLO of this frame. false: its sender did not prove to be who it says, and
  * nothing of it was believed. */
 bool forming_hello(struct node *n, const struct frame *f, const struct message_hello *hello);

@@ -313,7 +313,7 @@ static enum sg_err own_lanes_load(struct node *n, char *why, size_t why_size)
             return SG_REFUSED;
         }
     }
-    relocate_load(n, &own);
+    node_set_own_lanes(n, &own);
     return SG_OK;
 }
 

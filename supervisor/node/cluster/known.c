@@ -4,86 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "supervisor/node/cluster/forming.h"
 #include "supervisor/node/node_impl.h"
 
 /* --- The table ------------------------------------------------------------------------------- */
 
-static size_t known_count(const struct node *n)
-{
-    return atomic_load(&n->known_count);
-}
-
-/* Any thread. */
-const struct founder *node_founder(const struct node *n, uint64_t id)
-{
-    return id >= 1 && id <= known_count(n) ? n->members[id - 1].founder : NULL;
-}
-
-/* Any thread. */
-const struct founder *node_founder_named(const struct node *n, struct span name)
-{
-    for (size_t i = 0; i < known_count(n); i++) {
-        if (span_is(name, n->founders[i].name)) {
-            return n->members[i].founder;
-        }
-    }
-    return NULL;
-}
-
-uint64_t node_after(const struct node *n, uint64_t id)
-{
-    for (id++; id <= known_count(n); id++) {
-        if (n->members[id - 1].stage != NODE_IS_REMOVED) {
-            return id;
-        }
-    }
-    return 0;
-}
-
-size_t node_others(const struct node *n, uint64_t *out, size_t most)
-{
-    size_t count = 0;
-    for (uint64_t id = node_after(n, n->self->id); id != 0 && count < most; id = node_after(n, id)) {
-        out[count++] = id;
-    }
-    for (uint64_t id = node_after(n, 0); id != 0 && id < n->self->id && count < most;
-         id = node_after(n, id)) {
-        out[count++] = id;
-    }
-    return count;
-}
-
-bool node_has_come(const struct node *n, uint64_t id)
-{
-    return n->members[id - 1].stage != NODE_IS_REMOVED && n->members[id - 1].stage != NODE_JOINS;
-}
-
-bool node_is_standby(const struct node *n, uint64_t id)
-{
-    const struct node_settings *row = catalog_model_node(n->model, id);
-    return row != NULL && row->is_standby;
-}
-
-bool node_is_counted(const struct node *n, uint64_t id)
-{
-    return node_has_come(n, id) && !node_is_standby(n, id);
-}
-
-size_t node_members_count(const struct node *n)
-{
-    size_t count = 0;
-    for (uint64_t id = 1; id <= known_count(n); id++) {
-        count += node_is_counted(n, id);
-    }
-    return count;
-}
-
 void known_count_clocks(struct node *n)
 {
-    size_t ids = known_count(n) > n->self->id ? known_count(n) : n->self->id;
+    size_t ids = node_known_count(n) > n->self->id ? node_known_count(n) : n->self->id;
     uint32_t standbys = 0;
-    for (uint64_t id = 1; id <= known_count(n); id++) {
+    for (uint64_t id = 1; id <= node_known_count(n); id++) {
         standbys |= node_is_standby(n, id) ? 1u << (id - 1) : 0;
     }
     clock_pass_over(&n->clocks, standbys);
@@ -156,7 +85,7 @@ static void move(struct node *n, const struct hello_member *told)
 
 void known_learn(struct node *n, const struct hello_member *told)
 {
-    size_t known = known_count(n);
+    size_t known = node_known_count(n);
     if (told->node == 0 || told->node > known + 1 || told->node >= NODE_ID_JOINS ||
         (told->node > known && told->name.n == 0)) {
         return;
@@ -167,7 +96,7 @@ void known_learn(struct node *n, const struct hello_member *told)
         (void)span_cstr(told->name, f->name, sizeof f->name);
         f->id = told->node;
         m->founder = f->id == n->self->id ? n->self : f;
-        forming_expect(n, m);
+        member_new_proof(n, m);
         atomic_store(&n->known_count, known + 1); /* Now other lanes may read it. */
     }
     if (told->moved > m->moved) {
@@ -210,7 +139,7 @@ void known_learn_catalog(struct node *n)
 
 size_t known_tell(const struct node *n, struct hello_member out[NODES_MAX])
 {
-    size_t known = known_count(n);
+    size_t known = node_known_count(n);
     for (size_t i = 0; i < known; i++) {
         const struct node_member *m = &n->members[i];
         const struct founder *f = &n->founders[i];

@@ -31,16 +31,4 @@ void known_set_id(struct node *n, uint64_t id);
 /* How many clocks there are. */
 void known_count_clocks(struct node *n);
 
-/* The member with the next higher id, from 0 on; 0: there is none. */
-uint64_t node_after(const struct node *n, uint64_t id);
-/* All but this one, at most so many, each node from another beginning; returns how many. */
-size_t node_others(const struct node *n, uint64_t *out, size_t most);
-/* It has a data directory. */
-bool node_has_come(const struct node *n, uint64_t id);
-/* It follows on another site. */
-bool node_is_standby(const struct node *n, uint64_t id);
-/* Members that count for a majority: they have come, and are no standbys. */
-size_t node_members_count(const struct node *n);
-bool node_is_counted(const struct node *n, uint64_t id);
-
 #endif

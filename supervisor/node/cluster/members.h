@@ -4,6 +4,7 @@
 
 #include "proto/base/hash.h"
 #include "proto/catalog.h"
+#include "proto/operation.h"
 #include "supervisor/config/founder.h"
 #include "supervisor/node/clocks.h"
 
@@ -67,15 +68,10 @@ struct node_member {
  * is done once. false: it came before, or so many came since that nobody knows. */
 bool member_forward_is_new(struct node_member *m, uint64_t request_id);
 
-void members_tick(struct node *n);
-/* A connection came up: what this node is and leads goes with it, so that the other
- * need not call it "starting" until the next heartbeat. */
-void members_greet(struct node *n, uint64_t peer);
 /* What this node says of itself. */
 void members_own_formats(const struct node *n, struct message_formats *out);
 /* What m said in a HELLO or its status. */
 void member_says(const struct node *n, struct node_member *m, const struct message_formats *f);
-void members_status(struct node *n, uint64_t from, const struct message_node_status *status);
 /* How this node's wall clock and the others' compare now. */
 struct clock_judgement members_clocks(const struct node *n);
 /* At each heartbeat: a log line when the verdict on ours has changed. */
@@ -96,5 +92,19 @@ bool members_standby_behind(const struct node *n, uint64_t id, uint32_t *out_ms)
 const char *member_state_name(const struct node *n, uint64_t id);
 /* What the lanes of this node say of themselves, added up. */
 void members_own_counts(const struct node *n, struct message_node_status *status);
+
+/* Draw the random proof that this member must show us (forming.c). */
+void member_new_proof(struct node *n, struct node_member *m);
+/* Has somebody at this node's address said of late that he has a data directory which no cluster has had, and
+ * which is not the one that the catalog names? It is members[id - 1].next. */
+bool placing_has_next(const struct node *n, const struct node_settings *node);
+
+/* --- heartbeat.c --- */
+
+void members_tick(struct node *n);
+/* A connection came up: what this node is and leads goes with it, so that the other
+ * need not call it "starting" until the next heartbeat. */
+void members_greet(struct node *n, uint64_t peer);
+void members_status(struct node *n, uint64_t from, const struct message_node_status *status);
 
 #endif

@@ -5,11 +5,8 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "supervisor/node/node_impl.h"
-#include "supervisor/node/control/reconcile.h"
 #include "supervisor/node/cluster/upgrade.h"
-
-#define NEXT_LASTS_MS 5000 /* A new data directory that says nothing for so long is not there. */
+#include "supervisor/node/node_impl.h"
 
 struct placing_note {
     struct message_placing is;
@@ -219,21 +216,12 @@ static void begin_done(struct writer_job *job, enum sg_err err)
 {
     struct placing_guest *g = CONTAINER_OF(job, struct placing_guest, job);
     struct node *n = g->node;
-    char why[256];
 
     g->is_beginning = false;
     if (err != SG_OK || n->state != NODE_RUNNING) {
         return; /* The store says the rest; or the next process opens it. */
     }
-    if (g->group == AUDIT_GROUP) {
-        n->audit.is_stored = true;
-        audit_group_look(n);
-    } else if (n->catalog == NULL) {
-        err = reconcile_open_catalog(n, why, sizeof why);
-        if (err != SG_OK) {
-            node_fatal(n, err, why);
-        }
-    }
+    n->placing.on_stored(n, g->group);
 }
 
 void placing_joined(struct node *n, uint64_t from, const struct message *m)
@@ -290,13 +278,6 @@ static void count(const struct node *n, const struct operation_settings *o, stru
         out->total += LANE_GUESTS;
         out->done += is_placed(n, 0, place.version) + is_placed(n, AUDIT_GROUP, place.version);
     }
-}
-
-bool placing_has_next(const struct node *n, const struct node_settings *node)
-{
-    const struct node_member *m = &n->members[node->id - 1];
-    return m->next_ms != 0 && loop_now_ms(n->lanes[0].loop) - m->next_ms < NEXT_LASTS_MS &&
-           memcmp(&m->next, &node->identity, sizeof m->next) != 0;
 }
 
 /* It has joined when it goes by the catalog itself. */
@@ -384,23 +365,6 @@ static void operations_tick(struct node *n)
     }
     bytes_release(&command);
     arena_release(&a);
-}
-
-void placing_tick(struct node *n)
-{
-    struct catalog_place shared;
-
-    if (n->model->level.level < LEVEL_MOVES || n->model->nodes_count == 0) {
-        return;
-    }
-    n->placing.told += PLACINGS_TOLD_MAX;
-    catalog_place_shared(n->model, &shared);
-    place_guest(n, 0, n->catalog_ready, &shared);
-    place_guest(n, AUDIT_GROUP, n->audit.is_ready, &shared);
-    placing_measure(n);
-    if (n->catalog_ready && !n->catalog_registering) {
-        operations_tick(n);
-    }
 }
 
 /* --- For people ----------------------------------------------------------------------------------- */
@@ -519,4 +483,68 @@ void placing_look(const struct node *n, const struct operation_settings *o, stru
         return;
     }
     look_at_node(n, o, out);
+}
+
+/* --- How fast operations progress -------------------------------------------------- */
+
+/* The catalog's leader measures this, because clients ask the leader. A new leader starts again. */
+struct operation_pace {
+    char name[NAME_SIZE_MAX + 1];
+    enum operation_state state; /* The way back is another one. */
+    struct estimate estimate;
+};
+
+static const struct operation_pace *pace_of(const struct node *n, const struct operation_settings *o)
+{
+    const struct operation_pace *all = (const void *)n->placing.paces.p;
+    for (size_t i = 0; i < n->placing.paces.n / sizeof *all; i++) {
+        if (span_is(o->name, all[i].name) && o->state == all[i].state) {
+            return &all[i];
+        }
+    }
+    return NULL;
+}
+
+/* Each heartbeat: the catalog's leader notes how far each open operation is; others forget it. */
+static void placing_measure(struct node *n)
+{
+    struct bytes paces = BYTES_NONE;
+    for (size_t i = 0; n->catalog_ready && i < n->model->operations_count; i++) {
+        const struct operation_settings *o = &n->model->operations[i];
+        struct placing_progress p;
+        if (!operation_is_open(o)) {
+            continue;
+        }
+        const struct operation_pace *before = pace_of(n, o);
+        struct operation_pace now = before != NULL ? *before : (struct operation_pace){.state = o->state};
+        (void)span_cstr(o->name, now.name, sizeof now.name);
+        placing_look(n, o, &p);
+        estimate_note(&now.estimate, p.unit, p.units_left, loop_now_ms(n->lanes[0].loop));
+        bytes_append(&paces, &now, sizeof now);
+    }
+    bytes_release(&n->placing.paces);
+    n->placing.paces = paces;
+}
+
+bool placing_time_left(const struct node *n, const struct operation_settings *o, uint64_t *out_ms)
+{
+    const struct operation_pace *pace = pace_of(n, o);
+    return pace != NULL && estimate_left_ms(&pace->estimate, loop_now_ms(n->lanes[0].loop), out_ms);
+}
+
+void placing_tick(struct node *n)
+{
+    struct catalog_place shared;
+
+    if (n->model->level.level < LEVEL_MOVES || n->model->nodes_count == 0) {
+        return;
+    }
+    n->placing.told += PLACINGS_TOLD_MAX;
+    catalog_place_shared(n->model, &shared);
+    place_guest(n, 0, n->catalog_ready, &shared);
+    place_guest(n, AUDIT_GROUP, n->audit.is_ready, &shared);
+    placing_measure(n);
+    if (n->catalog_ready && !n->catalog_registering) {
+        operations_tick(n);
+    }
 }

@@ -32,16 +32,15 @@ struct placing {
         notes;   /* struct placing_note (placing.c) of each group, ascending; while an operation is open. */
     size_t told; /* Notes up to this one were in the last heartbeat. */
     struct bytes
-        paces; /* struct operation_pace (placing_pace.c) of each open operation, while this node leads the catalog. */
+        paces; /* struct operation_pace (placing.c) of each open operation, while this node leads the catalog. */
     struct placing_guest guests[LANE_GUESTS];
+    /* Called when an invitation has stored this node's replica of the catalog or the audit trail. */
+    void (*on_stored)(struct node *n, uint64_t group);
 };
 
 /* The model was read: who has which data directory? false: it is older than this node's own. */
 bool placing_learn(struct node *n);
 void placing_free(struct node *n);
-/* Has somebody at this node's address said of late that he has a data directory which no cluster has had, and
- * which is not the one that the catalog names? It is members[id - 1].next. */
-bool placing_has_next(const struct node *n, const struct node_settings *node);
 /* Each heartbeat. */
 void placing_tick(struct node *n);
 /* lane_events.placed */
@@ -63,10 +62,6 @@ struct placing_progress {
 };
 void placing_look(const struct node *n, const struct operation_settings *o, struct placing_progress *out);
 
-/* --- How fast they go (placing_pace.c) --- */
-
-/* Each heartbeat: the catalog's leader notes how far each open operation is; others forget it. */
-void placing_measure(struct node *n);
 /* Of the operation's present step, at the pace that this node has seen of it. false: not known. */
 MUST_USE bool placing_time_left(const struct node *n, const struct operation_settings *o, uint64_t *out_ms);
 

@@ -1,12 +1,10 @@
 #include "supervisor/node/control/relocate.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "proto/base/fault.h"
-#include "supervisor/node/node_impl.h"
 #include "supervisor/node/control/reconcile.h"
-#include "supervisor/node/control/steer.h"
+#include "supervisor/node/node_impl.h"
 
 #define LOOK_MS 20
 #define QUIET_MS 10000    /* Until another node leads, and all that was under way is over. */
@@ -153,7 +151,7 @@ static void settle_done(struct writer_job *job, enum sg_err err)
         return;
     }
     FAULT_POINT("lane.moved");
-    relocate_load(r->node, &r->own_lanes);
+    node_set_own_lanes(r->node, &r->own_lanes);
     go_on(r, r->from, leave_run);
 }
 
@@ -281,24 +279,6 @@ static void room_run(struct task *t)
 }
 
 /* --- Whose lanes ------------------------------------------------------------------------------------ */
-
-void relocate_load(struct node *n, const struct own_lanes *own_lanes)
-{
-    n->own_lanes = *own_lanes;
-    for (size_t i = 0; i < LANES_MAX; i++) {
-        atomic_store(&n->own_lane[i], own_lanes->group[i]);
-    }
-}
-
-unsigned relocate_own_lane(const struct node *n, uint64_t group)
-{
-    for (size_t i = n->options.lanes_count - n->options.own_lanes_count; i < n->options.lanes_count; i++) {
-        if (atomic_load(&n->own_lane[i]) == group && group != 0) {
-            return (unsigned)i;
-        }
-    }
-    return 0;
-}
 
 unsigned relocate_free_lane(const struct node *n)
 {

@@ -31,10 +31,6 @@ struct relocation {
     char why[256];              /* unless SG_OK: why, and nothing has changed. */
 };
 
-/* With the start of the node: what its first store says (identity.c). */
-void relocate_load(struct node *n, const struct own_lanes *own_lanes);
-/* The lane that the group has for itself; 0: it shares one. Any thread. */
-unsigned relocate_own_lane(const struct node *n, uint64_t group);
 /* Is there a lane of its own for one more group? 0: no. */
 unsigned relocate_free_lane(const struct node *n);
 

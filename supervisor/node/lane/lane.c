@@ -1,12 +1,11 @@
 #include "supervisor/node/lane/lane.h"
 
-#include <stdio.h>
 #include <string.h>
 
+#include "proto/base/fault.h"
 #include "proto/base/mem.h"
 #include "proto/level.h"
 #include "storage/log.h"
-#include "supervisor/node/cluster/identity.h"
 #include "supervisor/node/lane/pace.h"
 
 #define TICK_MS 50
@@ -15,11 +14,6 @@
 #define STORE_LOST                                                                                       \
     "the data directory was moved or deleted while the node was running: what it would acknowledge now " \
     "could not be found again. Bring the same directory back to its place, then start the node"
-
-struct log_scope lane_scope(const struct lane *l)
-{
-    return (struct log_scope){.node = l->self->name};
-}
 
 static void writer_failed(void *impl, enum sg_err err)
 {
@@ -90,77 +84,6 @@ static bool store_is_there(struct lane *l)
     kv_fail(l->kv);
     l->events.fatal(l->impl, SG_IO, STORE_LOST);
     return false;
-}
-
-/* --- Slots --------------------------------------------------------------------- */
-
-static size_t slot_position(const struct lane *l, uint64_t group)
-{
-    size_t low = 0;
-    size_t high = l->slots_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (l->slots[middle]->group < group) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
-struct lane_slot *lane_slot(struct lane *l, uint64_t group)
-{
-    size_t at = slot_position(l, group);
-    return at < l->slots_count && l->slots[at]->group == group ? l->slots[at] : NULL;
-}
-
-struct lane_slot *lane_slot_add(struct lane *l, uint64_t group)
-{
-    size_t at = slot_position(l, group);
-    struct lane_slot *s = mem_zalloc(1, sizeof *s);
-
-    s->group = group;
-    s->lane = l;
-    s->transport = lane_slot_transport(s);
-    if (l->slots_count == l->slots_cap) {
-        l->slots_cap = l->slots_cap == 0 ? 64 : 2 * l->slots_cap;
-        l->slots = mem_realloc(l->slots, l->slots_cap * sizeof l->slots[0]);
-    }
-    memmove(l->slots + at + 1, l->slots + at, (l->slots_count - at) * sizeof l->slots[0]);
-    l->slots[at] = s;
-    l->slots_count++;
-    atomic_fetch_add(&l->replicas, 1);
-    lane_slot_stir(s);
-    return s;
-}
-
-struct group_options lane_group_options(struct lane *l, uint64_t group)
-{
-    const struct node_options *o = l->options;
-    uint32_t patience_us = o->patience_us != 0 ? o->patience_us : PATIENCE_US;
-    return (struct group_options){
-        .id = group,
-        .node = l->self->id,
-        .node_name = l->self->name,
-        .loop = l->loop,
-        .kv = l->kv,
-        .writer = l->writer,
-        .transport = &l->transport,
-        .trailing_entries = o->trailing_entries,
-        .scrub_every_ms = o->scrub_every_ms,
-        .inflight_entries = o->inflight_entries,
-        .snapshot_chunk_bytes = o->snapshot_chunk_bytes,
-        .send_turn_bytes = o->send_turn_bytes,
-        .install_slice_rows = o->install_slice_rows,
-        .election_timeout_ms = o->election_timeout_ms,
-        .patience_ms = group < LANE_GUESTS ? 0 : (uint32_t)(l->slots_count * patience_us / 1000),
-        .heartbeat_ms = o->heartbeat_ms,
-        .spool_dir = o->spool_dir,
-        .snapshot_senders = l->snapshot_senders,
-        .memory = &l->memory,
-        .dormitory = group < LANE_GUESTS ? NULL : l->dormitory,
-    };
 }
 
 /* --- Orders from the catalog -------------------------------------------------------- */
@@ -237,8 +160,7 @@ static void level_run(struct task *t)
 
 static enum sg_err journal_run(struct writer_job *job, struct kv *kv, struct kv_txn *txn)
 {
-    (void)job;
-    return identity_note_journal(kv, txn);
+    return CONTAINER_OF(job, struct lane, journal_job)->events.note_journal(kv, txn);
 }
 
 static void journal_done(struct writer_job *job, enum sg_err err)
@@ -490,6 +412,9 @@ static void lane_tick(struct task *t)
         }
         pace_tick(l);
         lane_lead_tick(l);
+        if (!l->leaving && l->clock_verdict != DUTY_CLOCK_OFF) {
+            lane_wanted_tick(l);
+        }
         lane_place_tick(l, true);
         lane_standby_tick(l);
         slots_tick(l, now);
@@ -506,10 +431,39 @@ static void lane_tick(struct task *t)
     }
 }
 
-void lane_tick_begin(struct lane *l)
+static void lane_tick_begin(struct lane *l)
 {
     l->tick.run = lane_tick;
     loop_after(l->loop, &l->tick, TICK_MS);
+}
+
+void lane_open_all(struct lane *l)
+{
+    struct bytes groups = BYTES_NONE;
+    struct kv_txn *txn;
+    enum sg_err err = kv_begin(l->kv, false, &txn);
+
+    l->opened_ms = loop_now_ms(l->loop);
+    if (err == SG_OK) {
+        err = log_groups(l->kv, txn, &groups);
+        kv_abort(l->kv, txn);
+    }
+    if (err != SG_OK) {
+        l->events.fatal(l->impl, err, "the groups of this lane cannot be read from its store");
+        goto out;
+    }
+    for (size_t i = 0; i < groups.n; i += sizeof(uint64_t)) {
+        uint64_t group;
+        memcpy(&group, groups.p + i, sizeof group);
+        if (group >= LANE_GUESTS && !l->events.is_home(l->impl, l, group) && !FAULT_BUG("lane-left-over")) {
+            lane_slot_is_left(l, group);
+        } else if (group >= LANE_GUESTS && lane_slot(l, group) == NULL) {
+            lane_slot_open(lane_slot_add(l, group));
+        }
+    }
+    lane_tick_begin(l);
+out:
+    bytes_release(&groups);
 }
 
 void lane_tick_soon(struct lane *l)

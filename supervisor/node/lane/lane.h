@@ -45,6 +45,8 @@ struct lane_events {
     void (*left)(void *impl, struct lane *l); /* Leaving is complete. */
     /* Is this the lane in which the group's replica lies? Else what its store has of it is left over. */
     bool (*is_home)(void *impl, const struct lane *l, uint64_t group);
+    /* Record in the store that it has a journal. Runs on the writer's thread, within txn. */
+    enum sg_err (*note_journal)(struct kv *kv, struct kv_txn *txn);
     /* How far a group that an operation waits for is, by its leader here. */
     void (*placed)(void *impl, struct lane *l, const struct message_placing *p);
 };
@@ -105,64 +107,6 @@ struct lane_pause {
 uint64_t lane_pause_ms(const struct lane_pause *p, uint64_t least_ms);
 /* It is given now, by a node that has led since back_ms, or tried it then. */
 void lane_pause_grow(struct lane_pause *p, uint64_t back_ms, uint64_t now_ms, uint64_t least_ms);
-
-/* A shard of a lane. */
-struct lane_slot {
-    uint64_t group;
-    struct lane *lane;
-    struct shard *shard; /* NULL while opening or when it could not be opened. */
-    bool opening;        /* It is being made, read, or waits for that. */
-    struct lane_slot *next_to_open;
-    struct bytes settings; /* By the catalog; empty: not known yet. */
-    uint64_t settings_version;
-    uint32_t origin_turn, origin_turns;
-    uint64_t preferred, preferred_else;   /* Node ids; 0: none. */
-    uint64_t pinned;                      /* The same; it goes before. */
-    struct lane_pause returned;           /* To where it is wanted, */
-    struct lane_pause relieved;           /* and to somebody who is not slow. */
-    uint64_t drained_ms;                  /* The same: last given away as this node is drained. */
-    char stays[192];                      /* Why it leads still, though it is drained; "": no reason. */
-    uint64_t leader, term;                /* As last seen; leader 0: unknown. */
-    uint64_t heard_ms;                    /* Monotonic: a leader of it last spoke to this node. */
-    uint64_t led_since_ms;                /* Monotonic, when this node leads and is ready; else 0. */
-    struct lane_reach reach;              /* As last told, */
-    uint64_t reach_ms;                    /* then (monotonic). Silence means that all is well. */
-    uint64_t given_ms;                    /* Monotonic: when it was given to one that reaches the endpoint, */
-    int64_t given_close_ms;               /* for the window that closes then; 0: there was none. */
-    bool stands_first;                    /* Made just now, and this replica should be its first leader. */
-    uint64_t reopen_ms, reopen_gap_ms;    /* Could not be opened: tried again then (monotonic). */
-    bool counted_leader, counted_stopped; /* In the lane's figures. */
-    char why[256];                        /* Why it is not open, or stopped. */
-    enum sg_err open_err;                 /* With shard NULL. */
-    struct salvage salvage;
-    enum slot_stage stage;
-    uint64_t
-        counted_ms; /* Monotonic: its group may have counted on it then, though it is to go; 0: it is not. */
-    struct catalog_place place; /* By the catalog, when is_ordered. */
-    bool is_ordered;
-    bool is_placed;  /* Of a leader: at its last look the replicas were those. */
-    bool is_stirred; /* lane_rest.c */
-    struct replica_job replica_job;
-    uint64_t judged_floor;        /* The replica is known not to be below it (place.floor). */
-    struct lane_loading *loading; /* With SLOT_LOADS. */
-    struct group_read invitation; /* While is_inviting: a majority says that we lead. */
-    uint64_t invited;             /* The node that is to begin a replica, */
-    uint64_t invited_version;     /* by this place.version. */
-    bool is_inviting;
-    struct message_placing placing; /* As last told. */
-    uint64_t
-        snapshot_left_bytes; /* Of the one on its way to placing.node, behind the last chunk that left. */
-    struct standby_mark {
-        uint64_t node;
-        uint64_t index, at_ms;  /* The log ended there then (monotonic). */
-        uint64_t level_ms;      /* It has all that there was then. */
-    } standbys[STANDBYS_MAX];   /* Of a leader. */
-    struct lane_times *times;   /* Of its submissions; NULL: it had none of late. */
-    struct transport transport; /* Of its replica: the lane's, except in a drill (lane_drill.c). */
-    uint64_t silent_until_ms;   /* Monotonic; 0: there was none. */
-    bool dies;                  /* And is freed when it is idle. */
-    bool hears;                 /* And says nothing. */
-};
 
 struct lane {
     const struct node_options *options; /* Borrowed for the lane's life. */
@@ -255,7 +199,7 @@ struct lane_owner {
 void lane_init(struct lane *l, const struct lane_owner *owner, unsigned number);
 
 /* Begin to open every group that this lane's store holds (guests excepted), and to
- * tick (lane_open.c). */
+ * tick. */
 void lane_open_all(struct lane *l);
 /* The catalog's level has become known: from LEVEL_JOURNAL on the lane uses its journal. */
 void lane_journal_look(struct lane *l);
@@ -281,14 +225,82 @@ struct shard_order {
 };
 /* From the loop of lane 0; takes the order and its settings over. */
 void lane_order(struct shard_order *order);
+
+/* --- The table of slots (lane_slot.c) --------------------------------------------------- */
+
+/* A shard of a lane. */
+struct lane_slot {
+    uint64_t group;
+    struct lane *lane;
+    struct shard *shard; /* NULL while opening or when it could not be opened. */
+    bool opening;        /* It is being made, read, or waits for that. */
+    struct lane_slot *next_to_open;
+    struct bytes settings; /* By the catalog; empty: not known yet. */
+    uint64_t settings_version;
+    uint32_t origin_turn, origin_turns;
+    uint64_t preferred, preferred_else;   /* Node ids; 0: none. */
+    uint64_t pinned;                      /* The same; it goes before. */
+    struct lane_pause returned;           /* To where it is wanted, */
+    struct lane_pause relieved;           /* and to somebody who is not slow. */
+    uint64_t drained_ms;                  /* The same: last given away as this node is drained. */
+    char stays[192];                      /* Why it leads still, though it is drained; "": no reason. */
+    uint64_t leader, term;                /* As last seen; leader 0: unknown. */
+    uint64_t heard_ms;                    /* Monotonic: a leader of it last spoke to this node. */
+    uint64_t led_since_ms;                /* Monotonic, when this node leads and is ready; else 0. */
+    struct lane_reach reach;              /* As last told, */
+    uint64_t reach_ms;                    /* then (monotonic). Silence means that all is well. */
+    uint64_t given_ms;                    /* Monotonic: when it was given to one that reaches the endpoint, */
+    int64_t given_close_ms;               /* for the window that closes then; 0: there was none. */
+    bool stands_first;                    /* Made just now, and this replica should be its first leader. */
+    uint64_t reopen_ms, reopen_gap_ms;    /* Could not be opened: tried again then (monotonic). */
+    bool counted_leader, counted_stopped; /* In the lane's figures. */
+    char why[256];                        /* Why it is not open, or stopped. */
+    enum sg_err open_err;                 /* With shard NULL. */
+    struct salvage salvage;
+    enum slot_stage stage;
+    uint64_t
+        counted_ms; /* Monotonic: its group may have counted on it then, though it is to go; 0: it is not. */
+    struct catalog_place place; /* By the catalog, when is_ordered. */
+    bool is_ordered;
+    bool is_placed;  /* Of a leader: at its last look the replicas were those. */
+    bool is_stirred; /* lane_rest.c */
+    struct replica_job replica_job;
+    uint64_t judged_floor;        /* The replica is known not to be below it (place.floor). */
+    struct lane_loading *loading; /* With SLOT_LOADS. */
+    struct group_read invitation; /* While is_inviting: a majority says that we lead. */
+    uint64_t invited;             /* The node that is to begin a replica, */
+    uint64_t invited_version;     /* by this place.version. */
+    bool is_inviting;
+    struct message_placing placing; /* As last told. */
+    uint64_t
+        snapshot_left_bytes; /* Of the one on its way to placing.node, behind the last chunk that left. */
+    struct standby_mark {
+        uint64_t node;
+        uint64_t index, at_ms;  /* The log ended there then (monotonic). */
+        uint64_t level_ms;      /* It has all that there was then. */
+    } standbys[STANDBYS_MAX];   /* Of a leader. */
+    struct lane_times *times;   /* Of its submissions; NULL: it had none of late. */
+    struct transport transport; /* Of its replica: the lane's, except in a drill (lane_drill.c). */
+    uint64_t silent_until_ms;   /* Monotonic; 0: there was none. */
+    bool dies;                  /* And is freed when it is idle. */
+    bool hears;                 /* And says nothing. */
+};
+/* Add a slot for a group that has none. */
+struct lane_slot *lane_slot_add(struct lane *l, uint64_t group);
+/* It counts in the lane's figures while it is here. */
+void lane_slot_stage(struct lane_slot *s, enum slot_stage stage);
+/* It may count otherwise in the lane's figures now. */
+void lane_slot_count(struct lane_slot *s);
+bool lane_slot_is_silent(const struct lane_slot *s);
+void lane_slot_receive(struct lane_slot *s, uint64_t from, const struct message *m);
+struct log_scope lane_scope(const struct lane *l);
+/* For a group that the owner runs on this lane. */
+struct group_options lane_group_options(struct lane *l, uint64_t group);
+
 /* --- Replicas that come and go (lane_place.c) ------------------------------------------- */
 
 /* What the catalog wants of this slot has changed, or it was just made. */
 void lane_slot_placed(struct lane_slot *s, const struct shard_order *order);
-/* It counts in the lane's figures while it is here. */
-void lane_slot_stage(struct lane_slot *s, enum slot_stage stage);
-/* Its group sends this to a node: so far that one's replica has come. */
-void lane_slot_chunk_leaves(struct lane_slot *s, uint64_t node, const struct message_snapshot_chunk *chunk);
 /* A leader says that the replica of this group may begin. */
 void lane_joined(struct lane *l, uint64_t from, const struct message *m);
 /* Towards what the catalog wants: each second of all groups, and in between of those that an operation waits
@@ -354,9 +366,6 @@ struct lane_quantiles lane_slot_quantiles(const struct lane_slot *s);
 
 /* --- Drills (lane_drill.c) ------------------------------------------------------------------ */
 
-struct transport lane_slot_transport(struct lane_slot *s);
-bool lane_slot_is_silent(const struct lane_slot *s);
-void lane_slot_receive(struct lane_slot *s, uint64_t from, const struct message *m);
 enum lane_drill {
     LANE_DRILL_DIES,  /* It neither says nor hears anything, and begins again from its disk afterwards. */
     LANE_DRILL_HANGS, /* The same, and it goes on as if nothing had been. */
@@ -390,24 +399,15 @@ void lane_steer(struct lane_steering *s);
 /* Some of its replicas' nodes can't reach the endpoint of this group. From the loop of lane 0. */
 void lane_reached(struct lane *l, uint64_t group, const struct lane_reach *view);
 
-/* Between the lane's files: a slot for a group that has none. */
-struct lane_slot *lane_slot_add(struct lane *l, uint64_t group);
 /* Open what the store has of its group, soon. */
 void lane_slot_open(struct lane_slot *s);
-/* It may count otherwise in the lane's figures now. */
-void lane_slot_count(struct lane_slot *s);
-void lane_tick_begin(struct lane *l);
 /* Once a second: a replica whose log is damaged begins anew (lane_salvage.c). */
 void lane_slot_salvage(struct lane_slot *s);
-struct log_scope lane_scope(const struct lane *l);
 /* The group of this lane's store that s names, which must not be open: drop its log.
  * false: not now, or it was tried a moment ago; else s->done() is called. */
 bool lane_salvage(struct lane *l, struct salvage *s, const char *why);
 /* Did this group stop over a damaged log? Fills in what s needs of it. */
 bool salvage_is_due(struct salvage *s, const struct group *g);
-
-/* For a group that the owner runs on this lane. */
-struct group_options lane_group_options(struct lane *l, uint64_t group);
 
 /* --- Who leads (lane_lead.c) --------------------------------------------------------- */
 
@@ -422,7 +422,7 @@ uint64_t lane_heir_among(const struct lane *l, const struct group_status *status
 bool lane_is_likeliest(const struct lane *l, const struct group_status *status, uint64_t lost);
 /* Each second: leadership goes away from this node while its clock
  * is off, or it lacks the key that payments are encrypted with, or, once a window, when it can't
- * reach the bank and another one can; else where it is wanted; what waited for a clock goes on. */
+ * reach the bank and another one can; what waited for a clock goes on. */
 void lane_lead_tick(struct lane *l);
 /* Is there nothing that speaks against this node as leader of s: it is here and stays, keeps its replica, is neither drained
  * nor slow, has the key, a right clock, and a way to the bank as far as is known? */

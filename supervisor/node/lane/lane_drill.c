@@ -7,36 +7,6 @@
 
 #include "supervisor/node/lane/lane.h"
 
-bool lane_slot_is_silent(const struct lane_slot *s)
-{
-    return s->silent_until_ms != 0 && loop_now_ms(s->lane->loop) < s->silent_until_ms;
-}
-
-static void seam_send(void *impl, uint64_t node, const struct message *m)
-{
-    struct lane_slot *s = impl;
-    if (m->kind == MESSAGE_SNAPSHOT_CHUNK) {
-        lane_slot_chunk_leaves(s, node, &m->snapshot_chunk);
-    }
-    if (!lane_slot_is_silent(s)) {
-        transport_send(&s->lane->transport, node, m);
-    }
-}
-
-static const struct transport_ops seam_ops = {.send = seam_send};
-
-struct transport lane_slot_transport(struct lane_slot *s)
-{
-    return (struct transport){&seam_ops, s};
-}
-
-void lane_slot_receive(struct lane_slot *s, uint64_t from, const struct message *m)
-{
-    if (s->shard != NULL && !s->lane->leaving_stopped && (s->hears || !lane_slot_is_silent(s))) {
-        shard_receive(s->shard, from, m);
-    }
-}
-
 enum sg_err lane_slot_drill(struct lane_slot *s, enum lane_drill what, uint64_t for_ms)
 {
     if (lane_slot_is_silent(s) || s->dies || s->lane->leaving) {

@@ -7,6 +7,8 @@
 
 #define GIVEN_AGAIN_AFTER_MS 60000
 
+#define RETURN_STAYS_MS 600000 /* A leader that was not back for so long has stayed there. */
+
 /* People want it to lead nothing. */
 static bool is_drained(const struct lane *l, uint64_t node)
 {
@@ -128,6 +130,19 @@ void lane_hand_over(struct lane_slot *s, uint64_t to, const char *why)
     enum sg_err err = group_transfer(shard_group(s->shard), to);
     logger_line(LOG_INFO, &scope, "leader.moved", "to=%s why=%s err=%s", name_of(s->lane, to), why,
                 sg_err_name(err));
+}
+
+uint64_t lane_pause_ms(const struct lane_pause *p, uint64_t least_ms)
+{
+    return p->gap_ms > least_ms ? p->gap_ms : least_ms;
+}
+
+void lane_pause_grow(struct lane_pause *p, uint64_t back_ms, uint64_t now_ms, uint64_t least_ms)
+{
+    uint64_t gap_ms = 2 * lane_pause_ms(p, least_ms);
+    bool has_stayed = p->given_ms == 0 || back_ms - p->given_ms > RETURN_STAYS_MS;
+    p->gap_ms = has_stayed ? least_ms : gap_ms < RETURN_GAP_MAX_MS ? gap_ms : RETURN_GAP_MAX_MS;
+    p->given_ms = now_ms;
 }
 
 /* By a clock that is off nothing closes: somebody whose clock is right must lead. */
@@ -253,8 +268,5 @@ void lane_lead_tick(struct lane *l)
         } else {
             slot_to_who_reaches(s, now);
         }
-    }
-    if (!l->leaving && j.own.verdict != DUTY_CLOCK_OFF) {
-        lane_wanted_tick(l);
     }
 }

@@ -4,11 +4,8 @@
  * a time: so a lane that begins with very many, or is given them by the catalog, has no long
  * turn, and its other shards go on. */
 #include <stdio.h>
-#include <string.h>
 
-#include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "storage/log.h"
 #include "supervisor/node/lane/lane.h"
 
 /* --- What a shard asks of its surroundings ---------------------------------------- */
@@ -60,29 +57,6 @@ static struct duty_clock_view shard_clock(void *impl)
 {
     const struct lane *l = ((struct lane_slot *)impl)->lane;
     return clock_judge(l->clocks, loop_now_ms(l->loop), loop_wall_ms(l->loop)).own;
-}
-
-static void count_one(_Atomic uint32_t *figure, bool *counted, bool counts)
-{
-    if (counts && !*counted) {
-        atomic_fetch_add(figure, 1);
-    } else if (!counts && *counted) {
-        atomic_fetch_sub(figure, 1);
-    }
-    *counted = counts;
-}
-
-void lane_slot_count(struct lane_slot *s)
-{
-    const struct node_options *o = s->lane->options;
-    bool leads = s->led_since_ms != 0;
-    lane_slot_stir(s);
-    s->is_placed = s->is_placed && leads;
-    if (o->leads != NULL && leads != s->counted_leader) {
-        o->leads(o->impl, (struct aba){(uint32_t)s->group}, leads);
-    }
-    count_one(&s->lane->leaders, &s->counted_leader, leads);
-    count_one(&s->lane->stopped, &s->counted_stopped, s->why[0] != '\0');
 }
 
 static void shard_changed(void *impl, struct shard *shard)
@@ -252,33 +226,4 @@ void lane_slot_open(struct lane_slot *s)
     }
     l->to_open_last = s;
     open_next(l);
-}
-
-void lane_open_all(struct lane *l)
-{
-    struct bytes groups = BYTES_NONE;
-    struct kv_txn *txn;
-    enum sg_err err = kv_begin(l->kv, false, &txn);
-
-    l->opened_ms = loop_now_ms(l->loop);
-    if (err == SG_OK) {
-        err = log_groups(l->kv, txn, &groups);
-        kv_abort(l->kv, txn);
-    }
-    if (err != SG_OK) {
-        l->events.fatal(l->impl, err, "the groups of this lane cannot be read from its store");
-        goto out;
-    }
-    for (size_t i = 0; i < groups.n; i += sizeof(uint64_t)) {
-        uint64_t group;
-        memcpy(&group, groups.p + i, sizeof group);
-        if (group >= LANE_GUESTS && !l->events.is_home(l->impl, l, group) && !FAULT_BUG("lane-left-over")) {
-            lane_slot_is_left(l, group);
-        } else if (group >= LANE_GUESTS && lane_slot(l, group) == NULL) {
-            lane_slot_open(lane_slot_add(l, group));
-        }
-    }
-    lane_tick_begin(l);
-out:
-    bytes_release(&groups);
 }

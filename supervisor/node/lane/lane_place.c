@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "proto/base/fault.h"
-#include "proto/base/mem.h"
 #include "supervisor/node/lane/lane.h"
 
 #define PLACE_EVERY_MS 100
@@ -28,17 +27,6 @@ static struct replica_job *job_of(struct writer_job *job)
 static struct log_scope scope_of(const struct lane_slot *s)
 {
     return (struct log_scope){.node = s->lane->self->name, .group = (uint32_t)s->group, .has_group = 1};
-}
-
-void lane_slot_stage(struct lane_slot *s, enum slot_stage stage)
-{
-    if (s->stage == SLOT_HERE && stage != SLOT_HERE) {
-        atomic_fetch_sub(&s->lane->replicas, 1);
-    } else if (s->stage != SLOT_HERE && stage == SLOT_HERE) {
-        atomic_fetch_add(&s->lane->replicas, 1);
-    }
-    s->stage = stage;
-    lane_slot_stir(s);
 }
 
 static void submit(struct lane_slot *s,
@@ -240,15 +228,6 @@ static void call_in(struct lane_slot *s, uint32_t silent)
     s->invited = node;
     s->invited_version = s->place.version;
     s->is_inviting = group_read(shard_group(s->shard), &s->invitation) == SG_OK;
-}
-
-/* The entries that a node lacks stay as many as they are until all of a snapshot is there: of most of a large move only the
- * bytes tell. */
-void lane_slot_chunk_leaves(struct lane_slot *s, uint64_t node, const struct message_snapshot_chunk *chunk)
-{
-    if (node == s->placing.node) {
-        s->snapshot_left_bytes = chunk->total_size - chunk->offset - chunk->data.n;
-    }
 }
 
 static void lead(struct lane_slot *s, bool is_second)

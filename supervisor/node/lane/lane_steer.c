@@ -12,7 +12,6 @@
 
 #define WANTED_AFTER_MS 10000   /* A leader this old gives way to a node that has been here for as long. */
 #define PINNED_AFTER_MS 1000    /* To the one that it is pinned to. */
-#define RETURN_STAYS_MS 600000  /* A leader that was not back for so long has stayed there. */
 #define MOVE_GAP_MS 900         /* Between two leaders of a node that move: one at each look. */
 #define SPREAD_AFTER_MS 60000   /* A node that came stays, */
 #define SPREAD_UNTIL_MS 3600000 /* and is new for so long. */
@@ -231,19 +230,6 @@ static uint64_t wanted_of(const struct lane_slot *s, uint64_t now)
         }
     }
     return 0;
-}
-
-uint64_t lane_pause_ms(const struct lane_pause *p, uint64_t least_ms)
-{
-    return p->gap_ms > least_ms ? p->gap_ms : least_ms;
-}
-
-void lane_pause_grow(struct lane_pause *p, uint64_t back_ms, uint64_t now_ms, uint64_t least_ms)
-{
-    uint64_t gap_ms = 2 * lane_pause_ms(p, least_ms);
-    bool has_stayed = p->given_ms == 0 || back_ms - p->given_ms > RETURN_STAYS_MS;
-    p->gap_ms = has_stayed ? least_ms : gap_ms < RETURN_GAP_MAX_MS ? gap_ms : RETURN_GAP_MAX_MS;
-    p->given_ms = now_ms;
 }
 
 static bool slot_return(struct lane_slot *s, uint64_t now)

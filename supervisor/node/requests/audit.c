@@ -5,9 +5,8 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/audit/audit.h"
-#include "supervisor/node/requests/call.h"
 #include "supervisor/node/node_impl.h"
-#include "supervisor/node/requests/rights.h"
+#include "supervisor/node/requests/call.h"
 
 #define RETRY_MS 200
 
@@ -20,11 +19,11 @@ struct audit_item {
     uint64_t made_ms, wait_until_ms;
 };
 
-void audit_init(struct node *n)
+void audit_init(struct node *n, const struct audit_router *router)
 {
     n->audit.process = loop_random(n->lanes[0].loop) | 1;
     n->audit.end = &n->audit.first;
-    audit_group_init(n);
+    n->audit.router = *router;
 }
 
 /* Rows of the catalog that rotted may know no level any more, until they are replaced. In the first moments of a
@@ -149,7 +148,7 @@ static void take_written(struct node *n)
         written = i->next;
         item_free(i);
         if (c != NULL) {
-            route_start(c);
+            n->audit.router.start(c);
         }
     }
 }
@@ -194,7 +193,7 @@ static void send(struct node *n)
     audit_command_encode(&command, &encoded);
     struct request_arg arg = {.name = span_str("command"), .value = span_bytes(&encoded)};
     const struct request r = {.kind = REQUEST_AUDIT_WRITE, .args = &arg, .args_count = 1};
-    route_own(n, &r, sent, n);
+    a->router.request(n, &r, sent, n);
     bytes_release(&encoded);
 }
 
@@ -227,6 +226,29 @@ static void refuse_unrecorded(struct call *c)
         a->trouble[0] != '\0' ? a->trouble : "no answer in time");
 }
 
+/* Record the outcome of a call whose act was recorded. */
+static void audit_ended(struct call *c)
+{
+    struct node *n = c->node;
+    struct arena arena = ARENA_INIT;
+    struct reply reply;
+
+    if (n->audit.count >= AUDIT_QUEUE_MAX) {
+        n->audit.missed++;
+        return;
+    }
+    struct audit_item *i = item_new(n, AUDIT_OUTCOME);
+    i->record.act = c->act;
+    if (reply_decode(span_bytes(&c->encoded_reply), &arena, &reply) == SG_OK) {
+        i->record.outcome = reply.err;
+        i->record.text = text_of(i, reply.text, REASON_SIZE_MAX);
+    } else {
+        i->record.outcome = SG_UNKNOWN;
+    }
+    arena_release(&arena);
+    send(n);
+}
+
 bool audit_holds(struct call *c)
 {
     struct node *n = c->node;
@@ -255,6 +277,7 @@ bool audit_holds(struct call *c)
     r->reason = text_of(i, request_arg(&c->request, "reason"), REASON_SIZE_MAX);
     r->arguments = arguments_of(i, &c->request);
     c->act = r->sequence;
+    c->on_answer = audit_ended;
     if (waits) {
         uint64_t left = now < c->deadline_ms ? (c->deadline_ms - now) / 2 : 0;
         i->call = c;
@@ -262,31 +285,6 @@ bool audit_holds(struct call *c)
     }
     send(n);
     return waits;
-}
-
-void audit_ended(struct call *c)
-{
-    struct node *n = c->node;
-    struct arena arena = ARENA_INIT;
-    struct reply reply;
-
-    if (c->act == 0) {
-        return;
-    }
-    if (n->audit.count >= AUDIT_QUEUE_MAX) {
-        n->audit.missed++;
-        return;
-    }
-    struct audit_item *i = item_new(n, AUDIT_OUTCOME);
-    i->record.act = c->act;
-    if (reply_decode(span_bytes(&c->encoded_reply), &arena, &reply) == SG_OK) {
-        i->record.outcome = reply.err;
-        i->record.text = text_of(i, reply.text, REASON_SIZE_MAX);
-    } else {
-        i->record.outcome = SG_UNKNOWN;
-    }
-    arena_release(&arena);
-    send(n);
 }
 
 /* --- Refusals ------------------------------------------------------------------------------------------ */
@@ -431,7 +429,7 @@ void audit_tick(struct node *n)
         if (late->needs_record) {
             refuse_unrecorded(late);
         } else {
-            route_start(late);
+            n->audit.router.start(late);
         }
     }
     if (!has_one) {

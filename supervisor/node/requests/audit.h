@@ -9,6 +9,7 @@
 #define SUPERVISOR_NODE_REQUESTS_AUDIT_H
 
 #include "proto/audit.h"
+#include "proto/client.h"
 #include "supervisor/node/lane/lane.h"
 
 struct call;
@@ -26,7 +27,15 @@ struct audit_refusal {
     uint64_t told_ms; /* which was made then (monotonic); 0: none was. */
 };
 
+/* The router, which stands above the audit trail: route_start() and route_own(). */
+struct audit_router {
+    void (*start)(struct call *c);
+    void (*request)(struct node *n, const struct request *r, void (*reply)(void *token, struct bytes *reply),
+                    void *token);
+};
+
 struct audit {
+    struct audit_router router;
     struct group *group; /* NULL: not open. */
     bool is_stored;      /* This node's store has a replica of it, and its program knows what that is. */
     bool is_ready;       /* This node leads it. */
@@ -51,7 +60,7 @@ struct audit {
     char not_exported[EXPORTERS][320];
 };
 
-void audit_init(struct node *n);
+void audit_init(struct node *n, const struct audit_router *router);
 void audit_free(struct node *n);
 /* Each tick of lane 0. */
 void audit_tick(struct node *n);
@@ -61,8 +70,6 @@ void audit_abandon(struct node *n);
 /* c is allowed and served. true: it waits for its record, and goes on by itself (route_start()), or has
  * been refused because there can't be one. */
 bool audit_holds(struct call *c);
-/* c has its reply (encoded_reply). */
-void audit_ended(struct call *c);
 /* who (c->name) lacks missing, and hears so. */
 void audit_refused(const struct call *c, const char *who, const char *missing);
 

@@ -117,7 +117,9 @@ static void call_answer(struct task *t)
     struct call *c = CONTAINER_OF(t, struct call, task);
     tell_trace(c);
     log_end(c);
-    audit_ended(c);
+    if (c->on_answer != NULL) {
+        c->on_answer(c);
+    }
     c->node->calls_count--;
     c->node->calls_bytes -= c->raw.n;
     c->reply(c->token, &c->encoded_reply);
@@ -186,18 +188,6 @@ void call_json(struct call *c, struct span json)
 {
     struct reply r = {.err = SG_OK, .json = json};
     call_reply(c, &r);
-}
-
-void call_retry(struct call *c, enum sg_err err, const char *text)
-{
-    c->last_err = err;
-    (void)snprintf(c->last_text, sizeof c->last_text, "%s", text);
-    if (err == SG_UNKNOWN && !call_is_repeatable(c)) {
-        call_fail(c, SG_UNKNOWN, "%s: it may or may not have happened; look before you repeat it", text);
-        return;
-    }
-    c->started = c->started || err == SG_UNKNOWN;
-    route_park(c);
 }
 
 bool call_done_before(struct call *c, enum sg_err err, const char *text)

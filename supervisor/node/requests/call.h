@@ -59,6 +59,8 @@ struct call {
     struct span from;  /* Address of who asks; empty: this machine. */
     uint64_t act;      /* Its record in the audit trail (struct audit_record.sequence); 0: none. */
     bool needs_record; /* It is not carried out without. */
+    void (*on_answer)(
+        struct call *c); /* Optional. Runs on lane 0 once encoded_reply is set, before reply(). */
     void (*reply)(void *token, struct bytes *reply);
     void *token;
     struct bytes encoded_reply;

@@ -41,7 +41,5 @@ void route_own(struct node *n, const struct request *r, void (*reply)(void *toke
                void *token);
 /* The lane's groups stopped: nothing is waited for any more. */
 void route_abandon(struct route *r);
-/* Try again in a moment, or when something changed. For call.c. */
-void route_park(struct call *c);
 
 #endif
