@@ -7,16 +7,6 @@
 #include "proto/settings/token.h"
 #include "supervisor/catalog/rows.h"
 
-size_t catalog_row_key(enum catalog_kind kind, struct span name, uint8_t key[CATALOG_KEY_SIZE_MAX])
-{
-    CHECK(name.n <= NAME_SIZE_MAX);
-    key[0] = catalog_row_prefix(kind);
-    if (name.n > 0) {
-        memcpy(key + 1, name.p, name.n);
-    }
-    return 1 + name.n;
-}
-
 static enum sg_err write_change(struct rows *rows, uint64_t index, const struct catalog_change *c)
 {
     uint8_t key[CATALOG_KEY_SIZE_MAX];

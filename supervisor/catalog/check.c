@@ -2,89 +2,12 @@
  * it is applied. */
 #include "supervisor/catalog/check.h"
 
-#include <stdarg.h>
 #include <stddef.h>
-#include <stdio.h>
-#include <stdlib.h>
 
 #include "shard/ach/rules/stream.h"
 #include "shard/ach/rules/validate.h"
 
-enum sg_err judge_refuse(struct judge *j, const char *fmt, ...)
-{
-    char text[512];
-    va_list args;
-    va_start(args, fmt);
-    (void)vsnprintf(text, sizeof text, fmt, args);
-    va_end(args);
-    if (j->line > 0) {
-        (void)snprintf(j->why, j->why_size, "line %u: %s", j->line, text);
-    } else {
-        (void)snprintf(j->why, j->why_size, "%s", text);
-    }
-    return SG_INVALID;
-}
-
-bool catalog_is_name(struct span s)
-{
-    for (size_t i = 0; i < s.n; i++) {
-        uint8_t c = s.p[i];
-        bool alnum = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-        if (!alnum && (i == 0 || (c != '-' && c != '_' && c != '.'))) {
-            return false;
-        }
-    }
-    return s.n >= 1 && s.n <= NAME_SIZE_MAX;
-}
-
 /* --- Names ---------------------------------------------------------------------------- */
-
-static int by_name(const void *a, const void *b)
-{
-    const struct catalog_index_entry *x = a;
-    const struct catalog_index_entry *y = b;
-    return span_cmp(x->name, y->name);
-}
-
-/* name is that of the object before it is put to use. */
-static enum sg_err index_make(struct judge *j, struct catalog_index *index, const char *kind, size_t count,
-                              struct span (*name)(const struct cluster_settings *c, size_t i))
-{
-    char text[NAME_SIZE_MAX + 1];
-
-    if (count > CATALOG_OBJECTS_MAX) {
-        return judge_refuse(j, "%zu %ss; %d are allowed", count, kind, CATALOG_OBJECTS_MAX);
-    }
-    index->entries = arena_array(j->a, count, sizeof *index->entries);
-    index->count = count;
-    for (size_t i = 0; i < count; i++) {
-        struct span s = name(j->c, i);
-        index->entries[i] = (struct catalog_index_entry){s, i};
-        if (!catalog_is_name(s)) {
-            return judge_refuse(
-                j, "%s %s: a name has 1 to %d of A-Z a-z 0-9 - _ . and begins with a letter or digit", kind,
-                span_cstr(s, text, sizeof text), NAME_SIZE_MAX);
-        }
-    }
-    if (count > 0) {
-        qsort(index->entries, count, sizeof *index->entries, by_name);
-    }
-    for (size_t i = 1; i < count; i++) {
-        if (by_name(&index->entries[i - 1], &index->entries[i]) == 0) {
-            return judge_refuse(j, "%s %s is there twice", kind,
-                                span_cstr(index->entries[i].name, text, sizeof text));
-        }
-    }
-    return SG_OK;
-}
-
-size_t catalog_index_find(const struct catalog_index *index, struct span name)
-{
-    struct catalog_index_entry key = {.name = name};
-    const struct catalog_index_entry *found =
-        index->count == 0 ? NULL : bsearch(&key, index->entries, index->count, sizeof key, by_name);
-    return found == NULL ? SIZE_MAX : found->at;
-}
 
 static struct span endpoint_name(const struct cluster_settings *c, size_t i)
 {
@@ -102,75 +25,17 @@ static struct span calendar_name(const struct cluster_settings *c, size_t i)
 static enum sg_err check_names(struct judge *j)
 {
     const struct cluster_settings *c = j->c;
-    enum sg_err err = index_make(j, &j->endpoints, "endpoint", c->endpoints_count, endpoint_name);
+    enum sg_err err = catalog_index_make(j, &j->endpoints, "endpoint", c->endpoints_count, endpoint_name);
     if (err == SG_OK) {
-        err = index_make(j, &j->originators, "originator", c->originators_count, originator_name);
+        err = catalog_index_make(j, &j->originators, "originator", c->originators_count, originator_name);
     }
     if (err == SG_OK) {
-        err = index_make(j, &j->calendars, "calendar", c->calendars_count, calendar_name);
+        err = catalog_index_make(j, &j->calendars, "calendar", c->calendars_count, calendar_name);
     }
     if (err == SG_OK && c->shards_count > CATALOG_OBJECTS_MAX) {
         err = judge_refuse(j, "%zu shards; %d are allowed", c->shards_count, CATALOG_OBJECTS_MAX);
     }
     return err;
-}
-
-/* --- Endpoints ------------------------------------------------------------------------- */
-
-static enum sg_err check_endpoint(struct judge *j, const struct endpoint_settings *e)
-{
-    char name[NAME_SIZE_MAX + 1];
-    (void)span_cstr(e->name, name, sizeof name);
-    if (e->kind == ENDPOINT_NONE) {
-        return judge_refuse(j, "endpoint %s: kind: directory, sftp, ftps, ftp or program is needed", name);
-    }
-    if (e->drop_dir.n == 0 || e->staging_dir.n == 0) {
-        return judge_refuse(j, "endpoint %s: drop_dir and staging_dir are both needed", name);
-    }
-    if (e->rate_limit_bytes != 0 && e->rate_limit_bytes < RATE_LIMIT_MIN_BYTES) {
-        return judge_refuse(
-            j, "endpoint %s: rate_limit is below %d bytes a second: raise it, or write none for no limit",
-            name, RATE_LIMIT_MIN_BYTES);
-    }
-    if (e->mode != 0 && j->level < LEVEL_FILE_MODE) {
-        return judge_refuse(
-            j,
-            "endpoint %s: mode is of level %u and the cluster stands at level %u: take it out, or raise the "
-            "level first ('shardgate upgrade status')",
-            name, LEVEL_FILE_MODE, j->level);
-    }
-    if (e->confirm_with != CONFIRM_WITH_NONE && j->level < LEVEL_CONFIRM) {
-        return judge_refuse(
-            j,
-            "endpoint %s: confirm_with is of level %u and the cluster stands at level %u: take "
-            "it out, or raise the level first ('shardgate upgrade status')",
-            name, LEVEL_CONFIRM, j->level);
-    }
-    if (j->level < LEVEL_CLASSES && endpoint_has_classes(e)) {
-        return judge_refuse(
-            j,
-            "endpoint %s: rename, on_doubt, final_exists, fsync, dir_fsync and temp_suffix are of level %u "
-            "and the cluster "
-            "stands at level %u: take them out, or raise the level first ('shardgate upgrade status')",
-            name, LEVEL_CLASSES, j->level);
-    }
-    if (e->gpg.encrypt_to_count > 0) {
-        enum sg_err err = check_gpg(j, &e->gpg, name);
-        if (err != SG_OK) {
-            return err;
-        }
-    }
-    if (e->kind == ENDPOINT_PROGRAM && j->level < LEVEL_PROGRAM) {
-        return judge_refuse(
-            j,
-            "endpoint %s: kind: program is of level %u and the cluster stands at level %u: take it out, or "
-            "raise the level first ('shardgate upgrade status')",
-            name, LEVEL_PROGRAM, j->level);
-    }
-    if (e->kind == ENDPOINT_DIRECTORY || e->kind == ENDPOINT_PROGRAM) {
-        return SG_OK;
-    }
-    return e->kind == ENDPOINT_SFTP ? check_sftp(j, e, name) : check_ftp(j, e, name);
 }
 
 /* --- Calendars -------------------------------------------------------------------------- */

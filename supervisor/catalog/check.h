@@ -27,22 +27,16 @@ struct judge {
 
 /* Notes the reason, "line 7: ..." when the line is known; always SG_INVALID. */
 enum sg_err judge_refuse(struct judge *j, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Index count objects by name. Refuse a name that is invalid or used twice, and too many objects. */
+MUST_USE enum sg_err catalog_index_make(struct judge *j, struct catalog_index *index, const char *kind,
+                                        size_t count,
+                                        struct span (*name)(const struct cluster_settings *c, size_t i));
 /* SIZE_MAX: there is none. */
 size_t catalog_index_find(const struct catalog_index *index, struct span name);
 
-/* Of an endpoint of kind sftp, what only it has. */
-MUST_USE enum sg_err check_sftp(struct judge *j, const struct endpoint_settings *e, const char *name);
-/* The same of kinds ftp and ftps. */
-MUST_USE enum sg_err check_ftp(struct judge *j, const struct endpoint_settings *e, const char *name);
-
-/* Of one whose files are encrypted. */
-MUST_USE enum sg_err check_gpg(struct judge *j, const struct gpg_settings *s, const char *name);
-
-/* What both have: who logs in, and what leads to the server (settings_server()). */
-MUST_USE enum sg_err check_way(struct judge *j, const struct sftp_settings *s, const char *name);
-/* A file in secrets_dir, not on the way to another place; and what is said of any other. */
+MUST_USE enum sg_err check_endpoint(struct judge *j, const struct endpoint_settings *e);
+/* Whether s names a file directly in secrets_dir. */
 bool check_is_secret_name(struct span s);
-enum sg_err check_refuse_secret(struct judge *j, const char *name);
 
 /* Programs of others: those that hear of events, and one that screens the payments of a shard. */
 MUST_USE enum sg_err check_hooks(struct judge *j);

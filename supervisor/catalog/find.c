@@ -6,6 +6,7 @@
 
 #include "supervisor/base/words.h"
 #include "supervisor/catalog/catalog.h"
+#include "supervisor/catalog/rows.h"
 
 static int by_routing_number(const void *key, const void *shard)
 {
@@ -19,6 +20,16 @@ const struct catalog_shard *catalog_model_shard(const struct catalog_model *m, s
     size_t count = m->cluster.shards_count;
     return count == 0 ? NULL
                       : bsearch(&routing_number, m->shards, count, sizeof m->shards[0], by_routing_number);
+}
+
+bool catalog_has_template(const struct catalog_model *m, const struct cluster_settings *wanted)
+{
+    struct aba template = wanted->template.n != 0 ? wanted->template : m->cluster.template;
+    bool found = catalog_model_shard(m, template) != NULL;
+    for (size_t i = 0; i < wanted->shards_count; i++) {
+        found = found || wanted->shards[i].routing_number.n == template.n;
+    }
+    return found;
 }
 
 static unsigned digits_differing(struct aba a, struct aba b)

@@ -34,13 +34,17 @@ size_t mover_place_of(const struct shard_settings *s, struct span node);
 /* Its replica on from is one on to, with what was said of who leads. */
 void mover_move(struct mover *p, struct shard_settings *s, struct span from, struct span to);
 
-/* What an operation begins with, by its kind (operate.c, nodes.c); name: as catalog_plan_operation(). */
+/* What an operation begins with, by its kind (replicas.c, nodes.c); name: as catalog_plan_operation(). */
 MUST_USE enum sg_err mover_plan_replica(struct mover *p, const struct catalog_wish *w,
+                                        struct operation_settings *o, struct span *name);
+MUST_USE enum sg_err mover_plan_replace(struct mover *p, const struct catalog_wish *w,
                                         struct operation_settings *o, struct span *name);
 MUST_USE enum sg_err mover_plan_join(struct mover *p, const struct catalog_wish *w,
                                      struct operation_settings *o, struct span *name);
 MUST_USE enum sg_err mover_plan_leave(struct mover *p, const struct catalog_wish *w,
                                       struct operation_settings *o, struct span *name);
+/* Restore the replicas that the shard had before the operation. */
+void mover_undo_replica(struct mover *p, const struct operation_settings *o);
 /* Back to what the node was before. SG_REFUSED: it has gone too far for that. */
 MUST_USE enum sg_err mover_undo_node(struct mover *p, const struct operation_settings *o);
 /* Of a new operation: what it is before it is known what it changes. */

@@ -2,6 +2,8 @@
 #ifndef SUPERVISOR_CATALOG_ROWS_H
 #define SUPERVISOR_CATALOG_ROWS_H
 
+#include <string.h>
+
 #include "supervisor/catalog/catalog.h"
 
 static inline uint8_t catalog_row_prefix(enum catalog_kind kind)
@@ -10,8 +12,18 @@ static inline uint8_t catalog_row_prefix(enum catalog_kind kind)
 }
 
 #define CATALOG_KEY_SIZE_MAX (1 + NAME_SIZE_MAX)
+
 /* Writes the key of an object; returns its size. name is at most NAME_SIZE_MAX. */
-size_t catalog_row_key(enum catalog_kind kind, struct span name, uint8_t key[CATALOG_KEY_SIZE_MAX]);
+static inline size_t catalog_row_key(enum catalog_kind kind, struct span name,
+                                     uint8_t key[CATALOG_KEY_SIZE_MAX])
+{
+    CHECK(name.n <= NAME_SIZE_MAX);
+    key[0] = catalog_row_prefix(kind);
+    if (name.n > 0) {
+        memcpy(key + 1, name.p, name.n);
+    }
+    return 1 + name.n;
+}
 
 /* Does an object of a change decode, and is it the one it is said to be? So
  * that damage, which one replica may have met, is not taken for a bad change. */

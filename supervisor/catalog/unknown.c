@@ -24,16 +24,6 @@ struct shard_settings catalog_shard_like(const struct shard_settings *other, str
     return s;
 }
 
-bool catalog_has_template(const struct catalog_model *m, const struct cluster_settings *wanted)
-{
-    struct aba template = wanted->template.n != 0 ? wanted->template : m->cluster.template;
-    bool found = catalog_model_shard(m, template) != NULL;
-    for (size_t i = 0; i < wanted->shards_count; i++) {
-        found = found || wanted->shards[i].routing_number.n == template.n;
-    }
-    return found;
-}
-
 size_t catalog_unconfigured(const struct catalog_model *m)
 {
     size_t count = 0;
