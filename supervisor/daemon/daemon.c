@@ -1,7 +1,6 @@
 #include "supervisor/daemon/daemon.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,33 +9,110 @@
 
 #include "proto/base/logger.h"
 #include "proto/base/mem.h"
-#include "supervisor/config/legacy.h"
-#include "supervisor/daemon/jobs/audit_copies.h"
-#include "supervisor/daemon/jobs/backups.h"
 #include "supervisor/banks/agent/bank_agent.h"
+#include "supervisor/base/zoneinfo.h"
+#include "supervisor/config/legacy.h"
 #include "supervisor/daemon/certificates.h"
-#include "supervisor/daemon/daemon_impl.h"
 #include "supervisor/daemon/data_dir.h"
 #include "supervisor/daemon/descriptors.h"
-#include "supervisor/daemon/jobs/exporter.h"
-#include "supervisor/http/http.h"
 #include "supervisor/daemon/idle.h"
+#include "supervisor/daemon/jobs/audit_copies.h"
+#include "supervisor/daemon/jobs/backups.h"
+#include "supervisor/daemon/jobs/exporter.h"
 #include "supervisor/daemon/jobs/intake.h"
+#include "supervisor/daemon/jobs/participants.h"
 #include "supervisor/daemon/key_source.h"
 #include "supervisor/daemon/logging.h"
 #include "supervisor/daemon/notify.h"
-#include "supervisor/daemon/jobs/participants.h"
-#include "supervisor/peers/peers.h"
-#include "supervisor/webhooks/posts.h"
-#include "supervisor/webhooks/tracing.h"
 #include "supervisor/daemon/program.h"
 #include "supervisor/daemon/server.h"
 #include "supervisor/daemon/store.h"
+#include "supervisor/http/http.h"
+#include "supervisor/machine/findings.h"
 #include "supervisor/machine/machine.h"
 #include "supervisor/net/uv_loop.h"
-#include "supervisor/base/zoneinfo.h"
 #include "supervisor/node/node.h"
+#include "supervisor/peers/peers.h"
 #include "supervisor/verbs/table.h"
+#include "supervisor/webhooks/posts.h"
+#include "supervisor/webhooks/tracing.h"
+
+#define PATH_SIZE (ADDRESS_SIZE_MAX + 32)
+
+struct daemon_lane {
+    struct uvloop *loop;
+    struct kv kv; /* ops NULL: neither it nor the journal is open. */
+    struct disk journal;
+    struct bank *bank;
+    struct poster *poster;
+    struct task give_up, freeze;
+    struct daemon *daemon;
+};
+
+struct daemon {
+    const struct node_config *config;
+    const struct daemon_host *host; /* NULL: the process is the node's. */
+    struct daemon_lane lanes[LANES_MAX];
+    size_t lanes_count;
+    struct bank_agent *banks; /* On the loop of lane 0, which runs longest. */
+    struct posts *posts;      /* To programs of others, on a loop of its own. */
+    struct peers *peers;
+    struct server *server;
+    struct http *http; /* NULL: the key http is absent. */
+    struct node *node;
+    char spool_dir[PATH_SIZE];
+    struct allowed allowed;
+    struct findings warnings; /* What is unsafe in the node's setup, as of its start. */
+    struct bank_node bank_node;
+    struct certificates certificates; /* With the key tls. */
+    struct task renew;
+    struct notify notify;
+    struct participants participants;
+    struct intake *intake;
+    _Atomic bool is_frozen;
+};
+
+static bool daemon_has_tls(const struct daemon *d)
+{
+    return d->config->tls.cert[0] != '\0';
+}
+
+/* On lane 0: all ports take the certificates that are in the files now, if these are new and good. */
+static void daemon_renew_certificates(struct daemon *d)
+{
+    struct log_scope scope = {.node = d->config->node};
+    char why[512];
+    enum sg_err err = certificates_renew(&d->certificates, why, sizeof why);
+    if (err == SG_OK) {
+        peers_identity(d->peers, d->certificates.nodes);
+        server_identity(d->server, d->certificates.clients);
+        if (d->http != NULL) {
+            http_identity(d->http, d->certificates.clients);
+        }
+        node_certificate(d->node, tls_identity_expires_s(d->certificates.nodes), "");
+        logger_line(LOG_INFO, &scope, "tls.renewed", "cert=%s", LOG_TEXT(d->config->tls.cert));
+    } else if (err != SG_EXISTS) {
+        node_certificate(d->node, tls_identity_expires_s(d->certificates.nodes), why);
+        logger_line(LOG_WARN, &scope, "tls.not_renewed", "why=%s", LOG_TEXT(why));
+    }
+}
+
+static void on_renew(struct task *t)
+{
+    struct daemon *d = CONTAINER_OF(t, struct daemon, renew);
+    daemon_renew_certificates(d);
+    loop_after(uvloop_seam(d->lanes[0].loop), t, CERTIFICATE_LOOK_MS);
+}
+
+/* The same from now on, every CERTIFICATE_LOOK_MS. */
+static void daemon_watch_certificates(struct daemon *d)
+{
+    if (daemon_has_tls(d)) {
+        node_certificate(d->node, tls_identity_expires_s(d->certificates.nodes), "");
+        d->renew.run = on_renew;
+        loop_after(uvloop_seam(d->lanes[0].loop), &d->renew, CERTIFICATE_LOOK_MS);
+    }
+}
 
 static bool failed(const struct daemon *d, const char *what, const char *why)
 {

@@ -1,5 +1,4 @@
-/* The inside of the link: peers.c (its life, and the way to the loop); on NNG peers_in.c (what
- * comes) and peers_out.c (what leaves); on libuv peers_uv.c. */
+/* The inside of the link, shared by the files of this folder. */
 #ifndef SUPERVISOR_PEERS_PEERS_IMPL_H
 #define SUPERVISOR_PEERS_PEERS_IMPL_H
 

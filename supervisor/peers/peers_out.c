@@ -1,9 +1,7 @@
-#include "supervisor/peers/peers_impl.h"
-
 #include <stddef.h>
 
 #include "proto/base/check.h"
-#include "proto/base/logger.h"
+#include "supervisor/peers/peers_impl.h"
 
 /* --- Sending --------------------------------------------------------------- */
 
@@ -99,12 +97,6 @@ static void session_end(struct peers_peer *m)
     m->tls = NULL;
     m->is_agreed = false;
     (void)pthread_mutex_unlock(&m->seal);
-}
-
-void peers_no_tls(const struct peers_peer *m, const char *why)
-{
-    const struct log_scope scope = {.node = m->peers->name};
-    logger_line(LOG_WARN, &scope, "peer.no_tls", "peer=%s why=%s", m->name, LOG_TEXT(why));
 }
 
 /* Under m->seal: what the other side said. false: the connection is of no use. */

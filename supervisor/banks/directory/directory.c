@@ -1,4 +1,4 @@
-#define _GNU_SOURCE /* renameat2(), strerrordesc_np() */
+#define _GNU_SOURCE /* renameat2() */
 #include "supervisor/banks/directory/directory.h"
 
 #include <errno.h>
@@ -11,12 +11,13 @@
 #include <unistd.h>
 
 #include "proto/base/fault.h"
-#include "supervisor/banks/directory/directory_file.h"
-#include "supervisor/banks/directory/directory_mount.h"
-#include "supervisor/banks/directory/directory_list.h"
-#include "supervisor/banks/directory/directory_place.h"
 #include "supervisor/banks/agent/kind.h"
 #include "supervisor/banks/common/pace.h"
+#include "supervisor/banks/directory/directory_answer.h"
+#include "supervisor/banks/directory/directory_file.h"
+#include "supervisor/banks/directory/directory_list.h"
+#include "supervisor/banks/directory/directory_mount.h"
+#include "supervisor/banks/directory/directory_place.h"
 
 #define PROBE_BYTES 4096
 
@@ -29,66 +30,6 @@ struct visit {
     int staging, drop; /* Descriptors. */
     bool made_staging;
 };
-
-/* --- Answers --------------------------------------------------------------------- */
-
-void directory_answer(struct bank_request *r, enum bank_answer answer, const char *text)
-{
-    r->answer = answer;
-    (void)snprintf(r->text, sizeof r->text, "%s", text);
-}
-
-static const char *advice(int err)
-{
-    switch (err) {
-    case ENOSPC:
-    case EDQUOT:
-        return "free space there";
-    case EACCES:
-    case EPERM:
-        return "give this node's user the right to write there";
-    case EROFS:
-        return "mount it writable";
-    case ENOENT:
-    case ENOTDIR:
-        return "create or mount it, or correct the endpoint";
-    case EXDEV:
-        return "put staging_dir on the file system of drop_dir";
-    case EIO:
-    case ESTALE:
-    case ETIMEDOUT:
-        return "look at the disk or mount";
-    default:
-        return "look at that place, then it goes on by itself";
-    }
-}
-
-void directory_answer_errno(struct bank_request *r, enum bank_answer answer, int err, const char *what,
-                            const char *where)
-{
-    const char *why = strerrordesc_np(err);
-    r->answer = answer;
-    (void)snprintf(r->text, sizeof r->text, "%s %.100s: %s: %s", what, where,
-                   why != NULL ? why : "unknown error", advice(err));
-}
-
-/* The system refused before anything happened, except where the device or the
- * mount itself failed: then nobody knows. */
-enum bank_answer directory_answer_for(int err)
-{
-    switch (err) {
-    case EIO:
-    case ESTALE:
-    case ETIMEDOUT:
-    case EINTR:
-    case EREMOTEIO:
-    case ENODEV:
-    case ENXIO:
-        return BANK_DOUBT;
-    default:
-        return BANK_FAILED;
-    }
-}
 
 /* --- The two directories ------------------------------------------------------------ */
 

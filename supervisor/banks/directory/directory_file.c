@@ -7,8 +7,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "proto/base/mem.h"
 #include "supervisor/banks/common/pace.h"
+#include "supervisor/banks/directory/directory_answer.h"
 
 /* --- Writing -------------------------------------------------------------------------- */
 

@@ -14,11 +14,4 @@
  * answered: BANK_EXISTS, BANK_FAILED (nothing was created) or BANK_DOUBT. */
 bool directory_file_create(struct bank_request *r, int dir, const char *path, gid_t group);
 
-/* Shared with directory.c. BANK_FAILED, or BANK_DOUBT where the device or mount
- * itself failed. */
-enum bank_answer directory_answer_for(int err);
-void directory_answer(struct bank_request *r, enum bank_answer answer, const char *text);
-void directory_answer_errno(struct bank_request *r, enum bank_answer answer, int err, const char *what,
-                            const char *where);
-
 #endif

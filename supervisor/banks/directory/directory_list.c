@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "supervisor/banks/directory/directory_file.h"
+#include "supervisor/banks/directory/directory_answer.h"
 
 #define PIECE_BYTES 16384
 

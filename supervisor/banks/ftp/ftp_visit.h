@@ -1,4 +1,4 @@
-/* A bank request on its way through an FTP server. For ftp.c, ftp_work.c and ftp_probe.c only. */
+/* A bank request on its way through an FTP server. Private to this folder. */
 #ifndef SUPERVISOR_BANKS_FTP_FTP_VISIT_H
 #define SUPERVISOR_BANKS_FTP_FTP_VISIT_H
 
@@ -27,12 +27,17 @@ void ftp_work(struct ftp_visit *w);
 bool ftp_visit_again(struct ftp_visit *w);
 
 const char *ftp_visit_dir(const struct ftp_visit *w, enum bank_place place);
+/* Write the absolute path of a file to out, which has FTP_VISIT_PATH_SIZE bytes. */
+void ftp_visit_path(const struct ftp_visit *w, enum bank_place place, const char *name, char *out);
+bool ftp_visit_is_connected(const struct ftp_visit *w);
 void ftp_visit_answer(struct bank_request *r, enum bank_answer a, const char *text);
 /* What was tried, what the server said and what to do; without an answer of its own it is doubt,
  * whatever a says. */
 void ftp_visit_say(struct ftp_visit *w, enum bank_answer a, const struct ftp_reply *reply, const char *what,
                    const char *where);
 
+/* Send one command about an absolute path. The reply has code 0 if there is no connection. */
+struct ftp_reply ftp_visit_ask_path(struct ftp_visit *w, const char *verb, const char *path);
 /* One command, "SIZE /in/name". */
 struct ftp_reply ftp_visit_ask(struct ftp_visit *w, const char *command, enum bank_place place,
                                const char *name);

@@ -1,4 +1,4 @@
-/* A bank request on its way through an SFTP server. For sftp_work.c and sftp_probe.c only. */
+/* A bank request on its way through an SFTP server. Private to this folder. */
 #ifndef SUPERVISOR_BANKS_SFTP_SFTP_VISIT_H
 #define SUPERVISOR_BANKS_SFTP_SFTP_VISIT_H
 
@@ -18,6 +18,8 @@ struct sftp_visit {
 };
 
 void sftp_visit_answer(struct bank_request *r, enum bank_answer a, const char *text);
+/* Return BANK_FAILED for a refusal that cannot have changed anything, else BANK_DOUBT. */
+enum bank_answer sftp_visit_answer_for(enum sftp_status status);
 /* What was tried, what the server said and what to do. A connection that broke is doubt,
  * whatever a says. */
 void sftp_visit_say(struct sftp_visit *w, enum bank_answer a, enum sftp_status status, const char *what,

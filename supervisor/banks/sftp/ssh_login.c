@@ -1,17 +1,60 @@
 #include "supervisor/banks/sftp/ssh_login.h"
 
+#include <libssh/libssh.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <libssh/libssh.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "proto/base/logger.h"
-#include "proto/base/mem.h"
 #include "supervisor/banks/common/secret.h"
+#include "supervisor/banks/common/tcp_connect.h"
 
 #define PROMPT_ROUNDS 8 /* Questions of one keyboard-interactive login; servers ask one or two. */
 
 /* --- The server's key ---------------------------------------------------------------- */
+
+/* --- Waiting, and errors ----------------------------------------------------------- */
+
+bool ssh_line_wait(struct ssh_line *l)
+{
+    uint64_t now = tcp_now_ms();
+    struct pollfd p = {.fd = l->fd, .events = POLLIN};
+    if (now >= l->deadline_ms) {
+        return false;
+    }
+    if ((ssh_get_poll_flags(l->session) & SSH_WRITE_PENDING) != 0) {
+        p.events |= POLLOUT;
+    }
+    uint64_t left = l->deadline_ms - now;
+    bool is_long = left > SSH_KEEP_ALIVE_MS;
+    int ready = poll(&p, 1, (int)(is_long ? SSH_KEEP_ALIVE_MS : left));
+    /* A firewall or a proxy may forget a line on which nothing moves, as while a server writes a
+     * large file to its disk. */
+    if (ready == 0 && is_long && l->channel != NULL) {
+        (void)ssh_send_ignore(l->session, "");
+    }
+    return true;
+}
+
+void ssh_line_error_text(const struct ssh_line *l, char *out, size_t size)
+{
+    (void)snprintf(out, size, "%s", ssh_get_error(l->session));
+    for (char *p = out; *p != '\0'; p++) {
+        *p = *p >= ' ' && *p <= '~' ? *p : '?';
+    }
+}
+
+bool ssh_login_failed(const struct ssh_login *g, const char *what, const char *advice)
+{
+    char said[128];
+    bool is_late = tcp_now_ms() >= g->line->deadline_ms;
+    ssh_line_error_text(g->line, said, sizeof said);
+    (void)snprintf(g->why, g->why_size, "%s at %s: %s: %s", what, g->where,
+                   is_late ? "no answer within connect_timeout" : said, advice);
+    return false;
+}
 
 static struct span key_type(struct span pinned)
 {

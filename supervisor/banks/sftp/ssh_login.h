@@ -33,6 +33,8 @@ struct ssh_login {
 /* libssh never blocks here: what it can't do at once is tried again when the socket is
  * ready. false: the time is over. */
 bool ssh_line_wait(struct ssh_line *l);
+/* Write the last error of libssh or the server to out, as one printable line. */
+void ssh_line_error_text(const struct ssh_line *l, char *out, size_t size);
 /* Always false, with what libssh or the server says as the reason. */
 bool ssh_login_failed(const struct ssh_login *g, const char *what, const char *advice);
 

@@ -1,0 +1,256 @@
+#include "supervisor/banks/ftp/ftp_visit.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "supervisor/banks/common/pace.h"
+
+/* --- Answers ---------------------------------------------------------------------------- */
+
+void ftp_visit_answer(struct bank_request *r, enum bank_answer a, const char *text)
+{
+    r->answer = a;
+    (void)snprintf(r->text, sizeof r->text, "%s", text);
+}
+
+static const char *advice(int code)
+{
+    switch (code) {
+    case 452:
+    case 552:
+        return "is the server's disk full? ask the bank to free space";
+    case 425:
+    case 426:
+    case 522:
+        return "does the server want data connections to continue the TLS session? ask the bank for TLS 1.2";
+    case 550:
+    case 553:
+        return "ask the bank for the directory or the right, or correct the endpoint";
+    default:
+        return "ask the bank, then it goes on by itself";
+    }
+}
+
+void ftp_visit_say(struct ftp_visit *w, enum bank_answer a, const struct ftp_reply *reply, const char *what,
+                   const char *where)
+{
+    struct bank_request *r = w->request;
+    if (reply->code == 0) {
+        const char *why = w->line != NULL ? ftp_line_why(w->line) : "";
+        r->answer = reply->is_asked ? BANK_DOUBT : a;
+        (void)snprintf(r->text, sizeof r->text, "%s %.80s: %.120s", what, where,
+                       why[0] != '\0' ? why : "the connection ended");
+        return;
+    }
+    r->answer = a;
+    (void)snprintf(r->text, sizeof r->text, "%s %.60s: the server says \"%d %.48s\": %s", what, where,
+                   reply->code, reply->text, advice(reply->code));
+}
+
+/* --- Names and commands ------------------------------------------------------------------- */
+
+const char *ftp_visit_dir(const struct ftp_visit *w, enum bank_place place)
+{
+    return bank_is_staging(place) ? w->staging : w->drop; /* Or what is in its place. */
+}
+
+void ftp_visit_path(const struct ftp_visit *w, enum bank_place place, const char *name, char *out)
+{
+    const char *dir = ftp_visit_dir(w, place);
+    (void)snprintf(out, FTP_VISIT_PATH_SIZE, "%s%s%s", dir, dir[1] == '\0' ? "" : "/", name);
+}
+
+bool ftp_visit_again(struct ftp_visit *w)
+{
+    char why[BANK_TEXT_SIZE];
+    if (w->line != NULL && !ftp_line_stands(w->line)) {
+        ftp_line_close(w->line);
+        w->line = ftp_line_open(&w->request->endpoint->ftp, w->node, why, sizeof why);
+    }
+    return w->line != NULL;
+}
+
+bool ftp_visit_is_connected(const struct ftp_visit *w)
+{
+    return w->line != NULL && ftp_line_stands(w->line);
+}
+
+struct ftp_reply ftp_visit_ask_path(struct ftp_visit *w, const char *verb, const char *path)
+{
+    struct ftp_reply reply = {.code = 0};
+    char line[FTP_COMMAND_SIZE];
+    const char *const commands[] = {line};
+    (void)snprintf(line, sizeof line, "%s %s", verb, path);
+    if (ftp_visit_is_connected(w)) {
+        ftp_line_ask(w->line, commands, 1, &reply);
+    }
+    return reply;
+}
+
+struct ftp_reply ftp_visit_ask(struct ftp_visit *w, const char *command, enum bank_place place,
+                               const char *name)
+{
+    char path[FTP_VISIT_PATH_SIZE];
+    ftp_visit_path(w, place, name, path);
+    return ftp_visit_ask_path(w, command, path);
+}
+
+/* --- Looking ---------------------------------------------------------------------------------- */
+
+struct search {
+    struct ftp_names names;
+    const char *wanted;
+    bool is_found; /* Also under capitals: there are servers that don't tell them apart. */
+    size_t size_bytes;
+};
+
+static void search_take(void *arg, struct span name)
+{
+    struct search *s = arg;
+    s->is_found |= name.n == strlen(s->wanted) && strncasecmp((const char *)name.p, s->wanted, name.n) == 0;
+}
+
+static bool search_part(void *arg, struct span part)
+{
+    struct search *s = arg;
+    s->size_bytes += part.n;
+    ftp_names_take(&s->names, part);
+    return s->size_bytes <= FTP_LISTING_MAX_BYTES;
+}
+
+/* The code that refuses SIZE is the same for a name that is not there, for one that may not be seen
+ * and for a directory that is not mounted. So a name is absent when its size can't be told, its
+ * directory can be gone to, and a whole listing of it is without the name: both, since a listing whose
+ * connection was cut may pass for a whole one. */
+static void look_closer(struct ftp_visit *w, enum bank_place place, const char *name)
+{
+    struct search s = {.wanted = name};
+    struct ftp_reply replies[2];
+    const char *dir = ftp_visit_dir(w, place);
+    s.names.take = search_take;
+    s.names.arg = &s;
+    ftp_line_names(w->line, dir, search_part, &s, replies);
+    ftp_names_end(&s.names);
+    if (!ftp_is_done(&replies[0])) {
+        ftp_visit_say(w, BANK_FAILED, &replies[0],
+                      place == BANK_DROP ? "going to drop_dir" : "going to staging_dir", dir);
+    } else if (!ftp_is_done(&replies[1]) || !ftp_line_stands(w->line)) {
+        ftp_visit_say(w, BANK_FAILED, &replies[1], "listing", dir);
+    } else if (s.is_found) {
+        ftp_visit_answer(w->request, BANK_DOUBT,
+                         "the server lists the file and does not tell its size: it is looked at again");
+    } else {
+        w->request->answer = BANK_ABSENT;
+    }
+}
+
+void ftp_visit_look(struct ftp_visit *w, enum bank_place place, const char *name)
+{
+    struct bank_request *r = w->request;
+    struct ftp_reply reply = ftp_visit_ask(w, "SIZE", place, name);
+    r->text[0] = '\0';
+    if (!ftp_visit_is_connected(w)) {
+        ftp_visit_say(w, BANK_DOUBT, &reply, "looking for a file in", ftp_visit_dir(w, place));
+    } else if (!ftp_is_done(&reply)) {
+        look_closer(w, place, name);
+    } else if (!ftp_size_read(reply.text, &r->size_bytes)) {
+        ftp_visit_answer(r, BANK_DOUBT,
+                         "the server tells a size that is no number: this server can't be used");
+    } else {
+        r->answer = BANK_OK;
+    }
+}
+
+/* --- The two directories ------------------------------------------------------------------------- */
+
+bool ftp_visit_drop(struct ftp_visit *w)
+{
+    struct ftp_reply reply = ftp_visit_ask_path(w, "CWD", w->drop);
+    if (!ftp_is_done(&reply)) {
+        ftp_visit_say(w, BANK_FAILED, &reply, "going to drop_dir", w->drop);
+    }
+    return ftp_is_done(&reply);
+}
+
+bool ftp_visit_staging(struct ftp_visit *w)
+{
+    struct ftp_reply reply = ftp_visit_ask_path(w, "CWD", w->staging);
+    if (ftp_is_done(&reply)) {
+        return true;
+    }
+    /* Staging is on the file system of drop_dir: where both are gone it is not mounted, and what
+     * was made there would hide beneath it. */
+    if (reply.code != 0 && !ftp_visit_drop(w)) {
+        return false;
+    }
+    if (reply.code != 0) {
+        reply = ftp_visit_ask_path(w, "MKD", w->staging);
+    }
+    if (!ftp_is_done(&reply)) {
+        ftp_visit_say(w, BANK_FAILED, &reply, "making staging_dir", w->staging);
+    }
+    return ftp_is_done(&reply);
+}
+
+/* --- Storing and renaming ---------------------------------------------------------- */
+
+/* Ours alone, and nobody was told that it is whole: a full disk must not be filled further by what is
+ * left of each try, and the bank must not find half a file. */
+static void take_away(struct ftp_visit *w, enum bank_place place, const char *name)
+{
+    if (ftp_visit_again(w) && pace_may_remove(w->request)) {
+        (void)ftp_visit_ask(w, "DELE", place, name);
+    }
+}
+
+bool ftp_visit_store(struct ftp_visit *w, enum bank_place place, const char *name, struct span data)
+{
+    struct bank_request *r = w->request;
+    struct ftp_reply reply;
+    char path[FTP_VISIT_PATH_SIZE];
+    uint64_t size_bytes = 0;
+    ftp_visit_path(w, place, name, path);
+    ftp_line_store(w->line, path, r, data, &reply);
+    if (!ftp_is_done(&reply) || !ftp_line_stands(w->line)) {
+        ftp_visit_say(w, reply.is_asked ? BANK_DOUBT : BANK_FAILED, &reply, "writing a file in",
+                      ftp_visit_dir(w, place));
+        if (reply.is_asked) {
+            take_away(w, place, name);
+        }
+        return false;
+    }
+    /* The answer is no proof: one whose data connection was cut may say that all is well. */
+    reply = ftp_visit_ask_path(w, "SIZE", path);
+    if (r->op == BANK_WRITE && reply.code >= 500) {
+        return true; /* The bank has taken it. */
+    }
+    if (!ftp_is_done(&reply) || !ftp_size_read(reply.text, &size_bytes)) {
+        ftp_visit_say(w, BANK_DOUBT, &reply, "asking for the size of a file in", ftp_visit_dir(w, place));
+        return false;
+    }
+    if (size_bytes != data.n) {
+        r->answer = BANK_DOUBT;
+        (void)snprintf(r->text, sizeof r->text,
+                       "writing a file in %.80s: the server said that all came and has %llu of %zu bytes: it "
+                       "is sent again by itself",
+                       ftp_visit_dir(w, place), (unsigned long long)size_bytes, data.n);
+        take_away(w, place, name);
+        return false;
+    }
+    return true;
+}
+
+void ftp_visit_rename(struct ftp_visit *w, enum bank_place from, const char *name, enum bank_place to,
+                      const char *to_name, struct ftp_reply replies[static 2])
+{
+    char path[FTP_VISIT_PATH_SIZE];
+    char first[FTP_COMMAND_SIZE];
+    char second[FTP_COMMAND_SIZE];
+    const char *const commands[] = {first, second};
+    ftp_visit_path(w, from, name, path);
+    (void)snprintf(first, sizeof first, "RNFR %s", path);
+    ftp_visit_path(w, to, to_name, path);
+    (void)snprintf(second, sizeof second, "RNTO %s", path);
+    ftp_line_ask(w->line, commands, 2, replies);
+}

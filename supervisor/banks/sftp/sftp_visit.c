@@ -1,0 +1,158 @@
+#include "supervisor/banks/sftp/sftp_visit.h"
+
+#include <stdio.h>
+
+void sftp_visit_answer(struct bank_request *r, enum bank_answer a, const char *text)
+{
+    r->answer = a;
+    (void)snprintf(r->text, sizeof r->text, "%s", text);
+}
+
+static const char *advice(enum sftp_status status)
+{
+    switch (status) {
+    case SFTP_NO_SUCH_FILE:
+        return "create it at the server, or correct the endpoint";
+    case SFTP_PERMISSION_DENIED:
+        return "ask the bank for the right to do that, or correct the endpoint";
+    case SFTP_FAILURE:
+        return "is the server's disk full? are staging_dir and drop_dir on one file system?";
+    case SFTP_UNSUPPORTED:
+        return "with this server a file can't be sent exactly once";
+    case SFTP_OK:
+    case SFTP_EOF:
+    case SFTP_BAD_MESSAGE:
+    case SFTP_OTHER:
+    case SFTP_BROKEN:
+        break;
+    }
+    return "ask the bank, then it goes on by itself";
+}
+
+/* What a refusal means where it is not looked into: the general one may have come after
+ * something was changed. */
+enum bank_answer sftp_visit_answer_for(enum sftp_status status)
+{
+    switch (status) {
+    case SFTP_NO_SUCH_FILE:
+    case SFTP_PERMISSION_DENIED:
+    case SFTP_UNSUPPORTED:
+        return BANK_FAILED;
+    case SFTP_OK:
+    case SFTP_EOF:
+    case SFTP_FAILURE:
+    case SFTP_BAD_MESSAGE:
+    case SFTP_OTHER:
+    case SFTP_BROKEN:
+        break;
+    }
+    return BANK_DOUBT;
+}
+
+void sftp_visit_say(struct sftp_visit *w, enum bank_answer a, enum sftp_status status, const char *what,
+                    const char *where)
+{
+    struct bank_request *r = w->request;
+    r->answer = status == SFTP_BROKEN ? BANK_DOUBT : a;
+    if (status == SFTP_BROKEN) {
+        (void)snprintf(r->text, sizeof r->text, "%s %.100s: %s", what, where, w->s->text);
+    } else {
+        (void)snprintf(r->text, sizeof r->text, "%s %.80s: the server says \"%.48s\": %s", what, where,
+                       w->s->text, advice(status));
+    }
+}
+
+/* --- The two directories ----------------------------------------------------------- */
+
+const char *sftp_visit_dir(const struct sftp_visit *w, enum bank_place place)
+{
+    return bank_is_staging(place) ? w->staging : w->drop;
+}
+
+void sftp_visit_path(const struct sftp_visit *w, enum bank_place place, const char *name, char *out)
+{
+    (void)snprintf(out, SFTP_VISIT_PATH_SIZE, "%s/%s", sftp_visit_dir(w, place), name);
+}
+
+/* Is it enough that the server does what it can? */
+static bool is_best_enough(const struct sftp_visit *w)
+{
+    return w->request->promise == BANK_CLASS_HOLD || w->request->op == BANK_WRITE;
+}
+
+enum sftp_status sftp_visit_flush(struct sftp_visit *w, const char *dir)
+{
+    enum sftp_status status = SFTP_BROKEN;
+    enum sftp_status answered = sftp_flush_dirs(w->s, &dir, 1, &status);
+    return answered == SFTP_OK ? status : answered;
+}
+
+enum sftp_status sftp_visit_judge_flush(const struct sftp_visit *w, enum sftp_status status)
+{
+    bool is_gone = status == SFTP_NO_SUCH_FILE || status == SFTP_BROKEN;
+    bool is_left = is_best_enough(w) || w->request->endpoint->dir_fsync == FLUSH_OFF;
+    return is_left && !is_gone ? SFTP_OK : status;
+}
+
+enum sftp_status sftp_visit_flush_dir(struct sftp_visit *w, const char *dir)
+{
+    bool is_left = w->request->endpoint->dir_fsync == FLUSH_OFF;
+    return is_left ? SFTP_OK : sftp_visit_judge_flush(w, sftp_visit_flush(w, dir));
+}
+
+bool sftp_visit_flushes_files(const struct sftp_visit *w)
+{
+    bool is_offered = (w->s->extensions & SFTP_FSYNC) != 0;
+    return w->request->endpoint->fsync != FLUSH_OFF && (is_offered || !is_best_enough(w));
+}
+
+enum sftp_status sftp_visit_rename(struct sftp_visit *w, const char *from, const char *to)
+{
+    bool is_offered = (w->s->extensions & SFTP_POSIX_RENAME) != 0;
+    bool is_plain = !is_offered || w->request->endpoint->rename == RENAME_V3;
+    return is_plain && is_best_enough(w) ? sftp_rename(w->s, from, to) : sftp_posix_rename(w->s, from, to);
+}
+
+bool sftp_visit_is_dir_there(struct sftp_visit *w, const char *key, const char *dir)
+{
+    struct sftp_attrs found;
+    enum sftp_status status = sftp_stat(w->s, dir, &found);
+    if (status == SFTP_OK && !sftp_is_dir(&found)) {
+        (void)snprintf(w->s->text, sizeof w->s->text, "no directory");
+        status = SFTP_NO_SUCH_FILE;
+    }
+    if (status != SFTP_OK) {
+        sftp_visit_say(w, BANK_FAILED, status, key, dir);
+    }
+    return status == SFTP_OK;
+}
+
+bool sftp_visit_make_staging(struct sftp_visit *w)
+{
+    if (w->request->endpoint->sftp.without_mkdir) {
+        w->request->answer = BANK_FAILED;
+        (void)snprintf(
+            w->request->text, sizeof w->request->text,
+            "staging_dir %.100s is not there and may not be made (make_staging: false): ask the bank "
+            "for it",
+            w->staging);
+        return false;
+    }
+    enum sftp_status status = sftp_mkdir(w->s, w->staging, 0700);
+    if (status != SFTP_OK) {
+        sftp_visit_say(w, status == SFTP_FAILURE ? BANK_FAILED : sftp_visit_answer_for(status), status,
+                       "making staging_dir", w->staging);
+    }
+    return status == SFTP_OK;
+}
+
+/* The general refusal to a write is mostly one thing, which the server can be asked about. */
+void sftp_visit_explain(struct sftp_visit *w, enum bank_place place)
+{
+    struct sftp_space space;
+    if (sftp_statvfs(w->s, sftp_visit_dir(w, place), &space) == SFTP_OK && space.free_blocks == 0) {
+        (void)snprintf(w->request->text, sizeof w->request->text,
+                       "writing a file in %.100s: the server's disk is full: ask the bank to free space",
+                       sftp_visit_dir(w, place));
+    }
+}
