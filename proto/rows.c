@@ -3,6 +3,7 @@
 #include <stdalign.h>
 #include <stddef.h>
 
+#include "proto/codec/wire.h"
 #include "proto/command_wire.h"
 #include "proto/receiver.h"
 #include "proto/traceparent.h"
@@ -544,4 +545,330 @@ void encrypted_row_encode(const struct encrypted_row *r, struct bytes *out)
 enum sg_err encrypted_row_decode(struct span data, struct encrypted_row *out)
 {
     return flat_decode(&encrypted_message, data, out);
+}
+
+/* --- Payments that were accepted together ------------------------------------------ */
+
+#define BLOCK_AT(member) offsetof(struct block_row, member)
+static const struct wire_field block_fields[] = {
+    {2, WIRE_U64, BLOCK_AT(index), 1, UINT64_MAX},
+    {3, WIRE_I64, BLOCK_AT(accepted_ms), 0, INT64_MAX},
+    {4, WIRE_SPAN, BLOCK_AT(stream), 0, STREAM_NAME_SIZE_MAX},
+    {5, WIRE_SPANS, BLOCK_AT(encoded), 1, BLOCK_TRANSFERS_MAX, .beside = BLOCK_AT(count)},
+    {6, WIRE_SPANS, BLOCK_AT(receivers), 0, BLOCK_TRANSFERS_MAX, .beside = BLOCK_AT(receivers_count)},
+};
+
+/* The highest field that each level has. */
+static const uint8_t block_last[] = {0, 1, 6, 6};
+
+static bool block_is_valid(const void *in)
+{
+    const struct block_row *r = in;
+    bool fits = r->receivers_count == 0 || r->receivers_count == r->count;
+    for (size_t i = 0; i < r->receivers_count; i++) {
+        fits = fits && r->receivers[i].n <= RECEIVER_SIZE;
+    }
+    return fits;
+}
+
+static const struct wire_message block_message = {
+    .schema = &shardgate__v1__block_row__descriptor,
+    WIRE_TABLE(block_fields),
+    .size = sizeof(struct block_row),
+    .version = LEVEL_MAX,
+    .is_level = true,
+    .last = block_last,
+    .is_valid = block_is_valid,
+};
+
+void block_row_encode(const struct block_row *r, struct bytes *out)
+{
+    wire_encode(&block_message, r, out);
+}
+
+enum sg_err block_row_decode(struct span data, struct arena *a, struct block_row *out)
+{
+    return wire_decode(&block_message, data, WIRE_KNOWN, a, out, NULL);
+}
+
+/* --- A webhook receiver's progress ------------------------------------------------- */
+
+#define HOOK_AT(member) offsetof(struct hook_row, member)
+static const struct wire_field hook_fields[] = {
+    {2, WIRE_SPAN, HOOK_AT(name), 1, NAME_SIZE_MAX},    {3, WIRE_U64, HOOK_AT(cursor), 0, UINT64_MAX},
+    {4, WIRE_U64, HOOK_AT(taken_count), 0, UINT64_MAX}, {5, WIRE_I64, HOOK_AT(taken_ms), 0, INT64_MAX},
+    {6, WIRE_I64, HOOK_AT(failing_ms), 0, INT64_MAX},   {7, WIRE_SPAN, HOOK_AT(why), 0, REASON_SIZE_MAX},
+    {8, WIRE_U64, HOOK_AT(lost_count), 0, UINT64_MAX},  {9, WIRE_U64, HOOK_AT(lost_first), 0, UINT64_MAX},
+    {10, WIRE_U64, HOOK_AT(lost_last), 0, UINT64_MAX},
+};
+
+/* The highest field that each level has. */
+static const uint8_t hook_last[] = {0, 1, 10, 10};
+
+static const struct wire_message hook_message = {
+    .schema = &shardgate__v1__hook_row__descriptor,
+    WIRE_TABLE(hook_fields),
+    .size = sizeof(struct hook_row),
+    .version = LEVEL_MAX,
+    .is_level = true,
+    .last = hook_last,
+};
+
+void hook_row_encode(const struct hook_row *r, struct bytes *out)
+{
+    wire_encode(&hook_message, r, out);
+}
+
+enum sg_err hook_row_decode(struct span data, struct arena *a, struct hook_row *out)
+{
+    return wire_decode(&hook_message, data, WIRE_KNOWN, a, out, NULL);
+}
+
+/* --- Files from the bank ----------------------------------------------------------- */
+
+static const char *const inbound_state_names[INBOUND_STATES] = {
+    [INBOUND_FETCHING] = "fetching", [INBOUND_STORED] = "stored", [INBOUND_READING] = "reading",
+    [INBOUND_DONE] = "done",         [INBOUND_FAILED] = "failed", [INBOUND_SAME] = "same",
+};
+
+const char *inbound_state_name(enum inbound_state s)
+{
+    return s < INBOUND_STATES && inbound_state_names[s] != NULL ? inbound_state_names[s] : "";
+}
+
+#define INBOUND_AT(member) offsetof(struct inbound_row, member)
+static const struct wire_field inbound_fields[] = {
+    {2, WIRE_U64, INBOUND_AT(number), 1, UINT64_MAX},
+    {3, WIRE_U64, INBOUND_AT(index), 1, UINT64_MAX},
+    {4, WIRE_I64, INBOUND_AT(begun_ms), 0, INT64_MAX},
+    {5, WIRE_ENUM, INBOUND_AT(state), INBOUND_FETCHING, INBOUND_STATES - 1},
+    {6, WIRE_SPAN, INBOUND_AT(dir), 0, PATH_SIZE_MAX},
+    {7, WIRE_SPAN, INBOUND_AT(name), 1, INBOUND_NAME_SIZE_MAX},
+    {8, WIRE_ENUM, INBOUND_AT(kind), INBOUND_AUTO, INBOUND_KINDS - 1},
+    {9, WIRE_U64, INBOUND_AT(size_bytes), 0, UINT64_MAX},
+    {10, WIRE_I64, INBOUND_AT(changed_ms), 0, INT64_MAX},
+    {11, WIRE_FIXED, INBOUND_AT(sha256), SHA256_SIZE, SHA256_SIZE},
+    {12, WIRE_U64, INBOUND_AT(stored_bytes), 0, INBOUND_SIZE_MAX_BYTES},
+    {13, WIRE_U64, INBOUND_AT(kept_bytes), 0, INBOUND_SIZE_MAX_BYTES},
+    {14, WIRE_U64, INBOUND_AT(same_as), 0, UINT64_MAX},
+    {15, WIRE_I64, INBOUND_AT(ended_ms), 0, INT64_MAX},
+    {16, WIRE_I64, INBOUND_AT(removed_ms), 0, INT64_MAX},
+    {17, WIRE_SPAN, INBOUND_AT(reason), 0, REASON_SIZE_MAX},
+    {18, WIRE_SPAN, INBOUND_AT(by), 0, CALLER_SIZE - 1},
+    {19, WIRE_BOOL, INBOUND_AT(as_it_is), 0, 1},
+    {20, WIRE_U64, INBOUND_AT(read.offset), 0, INBOUND_SIZE_MAX_BYTES},
+    {21, WIRE_U64, INBOUND_AT(read.line), 0, INBOUND_SIZE_MAX_BYTES},
+    {22, WIRE_U64, INBOUND_AT(read.batch), 0, INBOUND_SIZE_MAX_BYTES},
+    {23, WIRE_U64, INBOUND_AT(items_count), 0, UINT64_MAX},
+    {24, WIRE_U64, INBOUND_AT(odd_count), 0, UINT64_MAX},
+    {25, WIRE_ENUM, INBOUND_AT(found), INBOUND_AUTO, INBOUND_KINDS - 1},
+    {26, WIRE_U32, INBOUND_AT(key), 0, KEYS_MAX},
+    {27, WIRE_U32, INBOUND_AT(next_key), 0, KEYS_MAX},
+    {28, WIRE_U64, INBOUND_AT(rekeyed_bytes), 0, INBOUND_SIZE_MAX_BYTES},
+    {40, WIRE_U64, INBOUND_AT(read.records), 0, INBOUND_SIZE_MAX_BYTES},
+    {41, WIRE_U32, INBOUND_AT(read.marks), 0, UINT32_MAX},
+    {42, WIRE_BOOL, INBOUND_AT(is_packed), 0, 1},
+    {43, WIRE_U64, INBOUND_AT(incoming.count), 0, UINT64_MAX},
+    {44, WIRE_I64, INBOUND_AT(incoming.debit), 0, INT64_MAX},
+    {45, WIRE_I64, INBOUND_AT(incoming.credit), 0, INT64_MAX},
+};
+
+/* The highest field that each level has. */
+static const uint8_t inbound_last[] = {0, 1, 45, 45};
+
+static const struct wire_message inbound_message = {
+    .schema = &shardgate__v1__inbound_row__descriptor,
+    WIRE_TABLE(inbound_fields),
+    .size = sizeof(struct inbound_row),
+    .version = LEVEL_MAX,
+    .is_level = true,
+    .last = inbound_last,
+};
+
+void inbound_row_encode(const struct inbound_row *r, struct bytes *out)
+{
+    wire_encode(&inbound_message, r, out);
+}
+
+enum sg_err inbound_row_decode(struct span data, struct arena *a, struct inbound_row *out)
+{
+    return wire_decode(&inbound_message, data, WIRE_KNOWN, a, out, NULL);
+}
+
+/* --- What came back about a payment ------------------------------------------------ */
+
+static const char *const item_kind_names[ITEM_KINDS] = {
+    [ITEM_UNREADABLE] = "unreadable",  [ITEM_RETURN] = "return", [ITEM_DISHONORED] = "dishonored",
+    [ITEM_CONTESTED] = "contested",    [ITEM_CHANGE] = "change", [ITEM_CHANGE_REFUSED] = "change_refused",
+    [ITEM_PASSED] = "not_interpreted", [ITEM_ENTRY] = "entry",
+};
+
+static const struct {
+    const char *name, *text;
+} faults[ITEM_FAULTS] = {
+    [ITEM_FAULT_NONE] = {"", ""},
+    [ITEM_FAULT_UNREADABLE] = {"unreadable", "it can't be read"},
+    [ITEM_FAULT_UNKNOWN] = {"unknown_trace", "no payment of this routing number has its trace number"},
+    [ITEM_FAULT_AMOUNT] = {"other_amount", "its amount, or its side, is not the payment's"},
+    [ITEM_FAULT_RECEIVER] = {"other_receiver", "its account, or its bank, is not the payment's"},
+    [ITEM_FAULT_AGAIN] = {"returned_before", "the payment came back before"},
+    [ITEM_FAULT_LATE] = {"too_late", "it came later than the rules allow"},
+    [ITEM_FAULT_NOT_SENT] = {"not_sent", "for all that is known here, the payment is not at the bank"},
+    [ITEM_FAULT_REVERSED] = {"reversed", "the payment was taken back by a reversal, too"},
+    [ITEM_FAULT_PERSON] = {"for_a_person", "a person must read and answer it"},
+    [ITEM_FAULT_REQUEUED] = {"requeued",
+                             "the bank had rejected the payment's file, and it was put into another one"},
+};
+
+const char *item_kind_name(enum item_kind kind)
+{
+    return (unsigned)kind < ITEM_KINDS && item_kind_names[kind] != NULL ? item_kind_names[kind] : "";
+}
+
+const char *item_fault_name(enum item_fault f)
+{
+    return (unsigned)f < ITEM_FAULTS ? faults[f].name : "";
+}
+
+const char *item_fault_text(enum item_fault f)
+{
+    return (unsigned)f < ITEM_FAULTS ? faults[f].text : "";
+}
+
+bool transfer_state_is_told(struct span text)
+{
+    return span_is(text, "returned") || span_is(text, "prenote_failed") || span_is(text, "changed") ||
+           span_is(text, "reconciled");
+}
+
+const char *transfer_state_text(const struct transfer_row *row, const struct transfer *t)
+{
+    if (row->state == TRANSFER_SEALED && row->returned != 0) {
+        return t->prenote ? "prenote_failed" : "returned";
+    }
+    return row->state != TRANSFER_SEALED ? transfer_state_name(row->state)
+           : row->changed != 0           ? "changed"
+           : row->reconciled != 0        ? "reconciled"
+                                         : transfer_state_name(row->state);
+}
+
+#define ITEM_AT(member) offsetof(struct item_row, member)
+static const struct wire_field item_fields[] = {
+    {2, WIRE_U64, ITEM_AT(number), 1, UINT64_MAX},
+    {3, WIRE_U64, ITEM_AT(index), 1, UINT64_MAX},
+    {4, WIRE_I64, ITEM_AT(time_ms), 0, INT64_MAX},
+    {5, WIRE_U64, ITEM_AT(inbound), 1, UINT64_MAX},
+    {6, WIRE_ONE, ITEM_AT(item), 1, 1, &item_message},
+    {7, WIRE_ENUM, ITEM_AT(fault), ITEM_FAULT_NONE, ITEM_FAULTS - 1},
+    {8, WIRE_I64, ITEM_AT(decided_ms), 0, INT64_MAX},
+    {9, WIRE_SPAN, ITEM_AT(decided_by), 0, CALLER_SIZE - 1},
+    {10, WIRE_SPAN, ITEM_AT(decided_why), 0, REASON_SIZE_MAX},
+    {11, WIRE_BOOL, ITEM_AT(is_accepted), 0, 1},
+    {20, WIRE_U64, ITEM_AT(dishonored_by), 0, UINT64_MAX},
+    {21, WIRE_BOOL, ITEM_AT(is_doubt), 0, 1},
+};
+
+/* The highest field that each level has. */
+static const uint8_t item_last[] = {0, 1, 21, 21};
+
+static const struct wire_message item_row_message = {
+    .schema = &shardgate__v1__item_row__descriptor,
+    WIRE_TABLE(item_fields),
+    .size = sizeof(struct item_row),
+    .version = LEVEL_MAX,
+    .is_level = true,
+    .last = item_last,
+};
+
+void item_row_encode(const struct item_row *r, struct bytes *out)
+{
+    wire_encode(&item_row_message, r, out);
+}
+
+enum sg_err item_row_decode(struct span data, struct arena *a, struct item_row *out)
+{
+    return wire_decode(&item_row_message, data, WIRE_KNOWN, a, out, NULL);
+}
+
+/* --- Names of states, and facts derived from one row ------------------------------- */
+
+static const char *const transfer_state_names[TRANSFER_STATES] = {
+    [TRANSFER_PENDING] = "pending",         [TRANSFER_SEALED] = "in_file",
+    [TRANSFER_CANCELLED] = "cancelled",     [TRANSFER_HELD] = "held",
+    [TRANSFER_QUARANTINED] = "quarantined",
+};
+static const char *const window_state_names[WINDOW_STATES] = {
+    [WINDOW_CLOSED] = "closed",
+    [WINDOW_SEALED] = "sealed",
+    [WINDOW_MISSED] = "missed",
+};
+static const char *const file_state_names[FILE_STATES] = {
+    [FILE_SEALED] = "sealed",     [FILE_CLAIMED] = "claimed", [FILE_STAGED] = "staged",
+    [FILE_UPLOADED] = "uploaded", [FILE_HOLD] = "hold",       [FILE_ABANDONED] = "abandoned",
+};
+
+static const char *const file_resolve_names[FILE_RESOLVES] = {
+    [FILE_RESOLVE_NONE] = "",
+    [FILE_RESOLVE_UPLOADED] = "uploaded",
+    [FILE_RESOLVE_ABANDONED] = "abandoned",
+    [FILE_RESOLVE_RESEND] = "resend",
+};
+
+bool file_is_unconfirmed(const struct file_row *f)
+{
+    return f->state == FILE_UPLOADED && f->confirm_with != CONFIRM_WITH_NONE && f->confirmed_ms == 0 &&
+           !file_is_requeued(f);
+}
+
+bool file_is_requeued(const struct file_row *f)
+{
+    return f->requeued.count > 0 && f->requeued.count == f->seal.totals.entries;
+}
+
+bool file_is_acknowledged(const struct file_row *f)
+{
+    return f->answer != FILE_ANSWER_NONE && f->answer != FILE_ANSWER_REJECTED;
+}
+
+const char *file_evidence(const struct file_row *f)
+{
+    return f->staged_attempt != 0
+               ? "its staged copy was moved to its name: the copy is gone, its witness stayed"
+               : "a person's word";
+}
+
+int64_t file_confirm_by_ms(const struct file_row *f)
+{
+    bool is_span = f->confirm_within_ms != 0;
+    return !is_span ? f->seal.confirm_by_ms : f->uploaded_ms == 0 ? 0 : f->uploaded_ms + f->confirm_within_ms;
+}
+
+static const char *state_name(const char *const *names, unsigned count, unsigned state)
+{
+    return state < count && names[state] != NULL ? names[state] : "";
+}
+
+const char *transfer_state_name(enum transfer_state s)
+{
+    return state_name(transfer_state_names, TRANSFER_STATES, s);
+}
+
+const char *window_state_name(enum window_state s)
+{
+    return state_name(window_state_names, WINDOW_STATES, s);
+}
+
+const char *file_state_name(enum file_state s)
+{
+    return state_name(file_state_names, FILE_STATES, s);
+}
+
+const char *file_state_text(const struct file_row *f)
+{
+    return f->stays && f->state == FILE_SEALED ? "stays" : file_state_name(f->state);
+}
+
+const char *file_resolve_name(enum file_resolve r)
+{
+    return state_name(file_resolve_names, FILE_RESOLVES, r);
 }

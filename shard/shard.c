@@ -6,7 +6,25 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "shard/shard_impl.h"
+#include "shard/duties.h"
+#include "shard/replica/auditor.h"
+#include "shard/replica/keeper.h"
+
+struct shard {
+    struct shard_options options;
+    struct group *group; /* NULL while opening. */
+    bool stopped;
+    struct duties duties;
+    struct keeper *keeper;
+    struct auditor *auditor;
+    /* The writer's, but in machine_ops.applied(). The newest entry that sealed, encrypted anew or removed a file, for the
+     * keeper; and that may have ended one, for the auditor. 0: they have seen it. */
+    uint64_t sealed_index, ended_index;
+    struct shard_command *refused; /* Not proposed: done() is due. */
+    struct shard_command **refused_tail;
+    struct task answer;
+    size_t commands_count; /* Proposed, not yet answered. */
+};
 
 /* --- The state machine's side (machine_ops) ----------------------------------------- */
 
@@ -541,4 +559,95 @@ void shard_alert(struct shard *s, const char *text)
 void shard_look_inbound(struct shard *s)
 {
     duties_told(&s->duties, COMMAND_INBOUND);
+}
+
+/* --- Status ------------------------------------------------------------------------ */
+
+static void settings_status(struct shard *s, struct shard_status *out)
+{
+    const struct duty_env *e = &s->duties.env;
+    if (e->is_ready) {
+        out->has_settings = e->settings != NULL;
+        out->settings_version = e->settings != NULL ? e->settings->s.version : 0;
+        out->level = e->level;
+        return;
+    }
+    struct duty_read r;
+    struct counters_row counters;
+    if (duty_read_begin(&r, e->kv, e->routing_number.n) != SG_OK) {
+        return; /* The group's status says what is wrong with the store. */
+    }
+    if (state_counters(&r.rows, &counters) == SG_OK) {
+        out->has_settings = counters.settings_version > 0;
+        out->settings_version = counters.settings_version;
+        out->level = state_level(&counters);
+    }
+    duty_read_end(&r);
+}
+
+bool shard_is_near_cutoff(struct shard *s, char *why, size_t why_size)
+{
+    const struct duties *d = &s->duties;
+    const struct duty_settings *settings = d->env.settings;
+    uint64_t file = uploads_under_way(&d->uploads);
+    char name[WINDOW_NAME_SIZE_MAX + 1];
+    char close[TIME_TEXT_SIZE];
+
+    if (file != 0) {
+        (void)snprintf(why, why_size, "file %" PRIu64 " is on its way to the bank", file);
+        return true;
+    }
+    if (sealing_is_under_way(&d->sealing)) {
+        (void)snprintf(why, why_size, "the file of a closed window is being made");
+        return true;
+    }
+    if (!d->env.is_ready || settings == NULL || !d->windows.has_next ||
+        d->windows.next.close_ms - duty_now_ms(&d->env) >= CUTOFF_NEAR_MS) {
+        return false;
+    }
+    (void)snprintf(why, why_size, "window %s closes at %s",
+                   span_cstr(settings->s.shard.windows[d->windows.next.window].name, name, sizeof name),
+                   time_text(d->windows.next.close_ms, close));
+    return true;
+}
+
+void shard_status(struct shard *s, struct shard_status *out)
+{
+    struct duties *d = &s->duties;
+    *out = (struct shard_status){.next_window = {.day = DAY_NONE}};
+    group_status(s->group, &out->group);
+    settings_status(s, out);
+    if (d->env.is_ready && d->windows.has_next && d->env.settings != NULL) {
+        const struct window_time *next = &d->windows.next;
+        out->next_window.day = next->day;
+        (void)span_cstr(d->env.settings->s.shard.windows[next->window].name, out->next_window.name,
+                        sizeof out->next_window.name);
+        out->next_close_ms = next->close_ms;
+    }
+    out->uploads_count =
+        uploads_status(&d->uploads, out->uploads, sizeof out->uploads / sizeof out->uploads[0]);
+    out->uploads_total = uploads_totals(&d->uploads);
+    out->parked_count = d->sealing.parked_count;
+    out->submit_queue_bytes = d->submitter.queue_bytes;
+    out->ledger_trouble = s->duties.recount.trouble;
+    out->audit_trouble = auditor_trouble(s->auditor);
+}
+
+/* Not before the shard's next window: those before it are closed, also by hand. */
+void shard_streams_status(const struct shard *s, struct shard_status *out)
+{
+    const struct duties *d = &s->duties;
+    const struct duty_settings *settings = d->env.settings;
+    const struct shard_settings *of = settings == NULL ? NULL : &settings->s.shard;
+    bool is_leader = d->env.is_ready && d->windows.has_next && of != NULL;
+    out->streams_count = is_leader ? of->streams_count : 0;
+    for (size_t i = 0; i < out->streams_count; i++) {
+        struct shard_stream_status *stream = &out->streams[i];
+        struct window_time next;
+        (void)span_cstr(of->streams[i].name, stream->name, sizeof stream->name);
+        if (windows_next_of(&d->windows, &of->streams[i], d->windows.next.close_ms, &next) == SG_OK) {
+            (void)span_cstr(of->windows[next.window].name, stream->next_window, sizeof stream->next_window);
+            stream->next_close_ms = next.close_ms;
+        }
+    }
 }

@@ -1,4 +1,4 @@
-/* The store's side of the writer: jobs run on one worker, and another one commits what they have changed.
+/* The writer: jobs run on one worker, and another one commits what they have changed.
  *
  * Why jobs may run while a commit is under way:
  * - They run in a view of the store (over_kv.h) that has the changes of all jobs before them, committed or not. So each
@@ -6,13 +6,243 @@
  * - Commits are made one after the other, each of all jobs up to some point. So a crash takes a tail of jobs, as it does
  *   when there is one worker.
  * - The loop changes the view, and calls done(), only while no job runs. So a job's callbacks need no lock. */
+#include "storage/writer.h"
+
 #include <stddef.h>
 
 #include "proto/base/fault.h"
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
 #include "storage/journal/replay.h"
-#include "storage/writer_impl.h"
+#include "storage/over_kv.h"
+
+/* A job goes through these queues, and no job passes another:
+ *
+ *   rec.waiting -> rec.batch -> waiting -> batch -> open -> committing -> committed
+ *                  journal                 store            commit        loop
+ *
+ * Without a journal it begins at `waiting`, and the store's worker commits by itself. */
+struct job_queue {
+    struct writer_job *head;
+    struct writer_job *tail;
+    size_t count;
+    size_t size_bytes;
+};
+
+/* One worker's part of it. */
+struct writer_stage {
+    struct work work;
+    bool is_busy; /* The worker has it: the loop touches nothing that this one uses. */
+    uint64_t started_ms;
+    enum sg_err result;
+};
+
+struct recorder {
+    struct journal *_Atomic journal; /* NULL: there is none. Other threads may look at it. */
+    struct writer_stage stage;
+    struct job_queue waiting;
+    struct job_queue batch; /* Its records are written, or wait for room. */
+    struct journal_batch records;
+    uint64_t number;         /* Of the last record. */
+    bool is_full;            /* The batch waits for the store to commit. */
+    struct meter times;      /* The worker's to write. */
+    struct writer_job begin; /* Tells the store of */
+    struct journal *next;    /* the journal that it will have then; else NULL. */
+};
+
+struct writer {
+    struct loop *loop;
+    struct kv *kv;
+    void (*on_failure)(void *impl, enum sg_err err);
+    void *impl;
+    struct recorder rec;
+
+    struct job_queue waiting;
+    size_t pressing_count; /* Of these: somebody waits for more than the journal. */
+
+    struct writer_stage store;
+    struct job_queue batch;
+    struct job_queue open; /* They ran, and no commit has them. */
+    uint64_t taken;        /* The last record of those that ran. */
+    struct kv view;        /* With a journal jobs run here, */
+    bool is_direct;        /* unless this batch runs in a write transaction of the store. */
+    struct kv_txn *txn;    /* That one. It stays open between two batches of lazy jobs. */
+    bool flush_now;        /* The batch ends with a commit, or one follows it. */
+
+    struct writer_stage commit;
+    struct job_queue committing;
+    const struct memtable *frozen; /* Their changes, */
+    uint64_t frozen_taken;         /* up to this record. */
+    uint64_t commit_ms;            /* What the last commit took. */
+    struct job_queue committed;    /* done() is due. */
+    size_t told_at_once;           /* Of so many of them in one turn. */
+
+    bool
+        must_commit; /* All that has come to `waiting`: it has waited long enough, or somebody waits for it. */
+    bool open_is_wanted; /* The same of what has run. */
+    bool is_failed, failure_is_told;
+    struct task start;  /* Armed: something is due. */
+    bool open_has_bulk; /* So late is armed for an early time. */
+    struct task late;   /* Armed: what is not committed then must be. */
+    struct task early;  /* Posted by the worker before it commits by itself: tell what ran. */
+    struct task again;  /* Armed: the store had no reader free. */
+    struct writer_stats stats;
+    struct meter jobs, commits; /* The workers' to write. */
+};
+
+static inline void queue_push(struct job_queue *q, struct writer_job *job)
+{
+    job->next = NULL;
+    *(q->tail == NULL ? &q->head : &q->tail->next) = job;
+    q->tail = job;
+    q->count++;
+    q->size_bytes += job->size_bytes;
+}
+
+static inline struct writer_job *queue_pop(struct job_queue *q)
+{
+    struct writer_job *job = q->head;
+    q->head = job->next;
+    if (q->head == NULL) {
+        q->tail = NULL;
+    }
+    q->count--;
+    q->size_bytes -= job->size_bytes;
+    return job;
+}
+
+/* All of from to the end of to. */
+static inline void queue_move(struct job_queue *to, struct job_queue *from)
+{
+    if (from->count > 0) {
+        *(to->tail == NULL ? &to->head : &to->tail->next) = from->head;
+        *to = (struct job_queue){to->head, from->tail, to->count + from->count,
+                                 to->size_bytes + from->size_bytes};
+        *from = (struct job_queue){0};
+    }
+}
+
+static inline void stage_start(struct writer *w, struct writer_stage *stage, enum worker worker)
+{
+    stage->is_busy = true;
+    stage->started_ms = loop_now_ms(w->loop);
+    loop_elsewhere(w->loop, worker, &stage->work);
+}
+
+static void writer_enqueue(struct writer *w, struct writer_job *job);
+static void writer_look(struct writer *w);
+static void writer_fail(struct writer *w, enum sg_err err);
+
+/* --- The journal: jobs pass on to the store once it has their records -------------- */
+
+static void on_worker(struct work *work)
+{
+    struct writer *w = CONTAINER_OF(work, struct writer, rec.stage.work);
+    struct recorder *r = &w->rec;
+    uint64_t last = 0;
+    struct stamp from = loop_stamp(w->loop);
+    FAULT_POINT("journal.before-write");
+    r->stage.result = kv_is_failed(w->kv) ? SG_IO : journal_write(r->journal, &r->records, &last);
+    FAULT_POINT("journal.written");
+    (void)meter_lap(&r->times, from, loop_stamp(w->loop));
+    CHECK(r->stage.result != SG_OK || last == r->number);
+    if (r->stage.result != SG_OK && r->stage.result != SG_BUSY) {
+        kv_fail(w->kv);
+    }
+}
+
+static void write_batch(struct writer *w)
+{
+    w->rec.is_full = false;
+    stage_start(w, &w->rec.stage, WORKER_JOURNAL);
+}
+
+/* The journal has what of the batch has records. The batch is the store's from here on, in the same order. */
+static void pass_on(struct writer *w)
+{
+    while (w->rec.batch.count > 0) {
+        struct writer_job *job = queue_pop(&w->rec.batch);
+        job->is_kept = job->number != 0;
+        writer_enqueue(w, job);
+        if (job->is_kept) {
+            job->kept(job);
+        }
+    }
+}
+
+static void on_done(struct work *work)
+{
+    struct writer *w = CONTAINER_OF(work, struct writer, rec.stage.work);
+    struct recorder *r = &w->rec;
+    r->stage.is_busy = false;
+    w->stats.journal_writes++;
+    w->stats.journal_us_total += (loop_now_ms(w->loop) - r->stage.started_ms) * 1000;
+    if (w->is_failed || (r->stage.result != SG_OK && r->stage.result != SG_BUSY)) {
+        writer_fail(w, SG_IO);
+        return;
+    }
+    if (r->stage.result == SG_OK) {
+        pass_on(w);
+    } else if (w->waiting.count + w->batch.count + w->open.count + w->committing.count > 0) {
+        r->is_full = true;
+        w->must_commit = true;
+    } else {
+        write_batch(w); /* The store has committed all of it meanwhile. */
+    }
+    writer_look(w);
+}
+
+static void recorder_init(struct writer *w)
+{
+    w->rec.stage.work = (struct work){.run = on_worker, .done = on_done};
+}
+
+static bool recorder_is_due(const struct writer *w)
+{
+    return w->rec.waiting.count > 0 && w->rec.batch.count == 0;
+}
+
+/* All that waits, with one flush. */
+static void recorder_start(struct writer *w)
+{
+    struct recorder *r = &w->rec;
+    journal_clear(&r->records);
+    while (r->waiting.count > 0 && r->records.bytes.n < JOURNAL_BATCH_MAX_BYTES) {
+        struct writer_job *job = queue_pop(&r->waiting);
+        size_t before = r->records.count;
+        if (job->record != NULL) {
+            job->record(job, &r->records);
+        }
+        r->number += r->records.count - before;
+        job->number = r->records.count > before ? r->number : 0;
+        queue_push(&r->batch, job);
+    }
+    if (r->records.count > 0) {
+        write_batch(w);
+    } else {
+        pass_on(w);
+    }
+}
+
+/* The store has committed up to this record. */
+static void recorder_release(struct writer *w, uint64_t upto)
+{
+    journal_release(w->rec.journal, upto);
+    if (w->rec.is_full) {
+        write_batch(w);
+    }
+}
+
+static void recorder_free(struct writer *w)
+{
+    if (w->rec.journal != NULL) {
+        journal_free(w->rec.journal);
+    }
+    if (w->rec.next != NULL) {
+        journal_free(w->rec.next); /* The store failed before it had heard of it. */
+    }
+    journal_batch_release(&w->rec.records);
+}
 
 /* --- On the store's worker ------------------------------------------------------------------ */
 
@@ -159,7 +389,8 @@ static bool is_end_due(const struct writer *w)
     return !w->store.is_busy && (w->committed.count > 0 || (w->frozen != NULL && !w->commit.is_busy));
 }
 
-void writer_look(struct writer *w)
+/* Something has changed: what is due starts at the end of this turn. */
+static void writer_look(struct writer *w)
 {
     bool has_journal = w->rec.journal != NULL;
     if (w->is_failed) {
@@ -232,7 +463,8 @@ static void start_commit(struct writer *w)
 
 /* --- Ending ------------------------------------------------------------------------------------- */
 
-void writer_fail(struct writer *w, enum sg_err err)
+/* Final (I-11). The owner hears of it when no worker has a job any more. */
+static void writer_fail(struct writer *w, enum sg_err err)
 {
     w->is_failed = true;
     loop_cancel(w->loop, &w->late);
@@ -388,7 +620,8 @@ struct writer *writer_new(struct loop *loop, struct kv *kv, void (*on_failure)(v
     return w;
 }
 
-void writer_enqueue(struct writer *w, struct writer_job *job)
+/* The job is the store's to run. */
+static void writer_enqueue(struct writer *w, struct writer_job *job)
 {
     queue_push(&w->waiting, job);
     w->pressing_count += job->is_kept ? 0 : 1;
@@ -476,4 +709,39 @@ void writer_free(struct writer *w)
     kv_abort(w->kv, w->txn); /* Of lazy jobs, when the store failed. */
     kv_close(&w->view);
     mem_free(w);
+}
+
+/* --- Starting a journal ------------------------------------------------------------ */
+
+static enum sg_err begin_run(struct writer_job *job, struct kv *kv, struct kv_txn *txn)
+{
+    const struct writer *w = CONTAINER_OF(job, struct writer, rec.begin);
+    enum sg_err err = journal_prepare(w->rec.next);
+    return err == SG_OK ? replay_note(kv, txn, journal_epoch(w->rec.next), 0) : err;
+}
+
+/* Everything else that was submitted has not been looked at by any worker: it goes to the
+ * journal first, or what comes behind it would be told of before it. */
+static void begin_done(struct writer_job *job, enum sg_err err)
+{
+    struct writer *w = CONTAINER_OF(job, struct writer, rec.begin);
+    CHECK(err == SG_OK);
+    w->rec.journal = w->rec.next;
+    w->rec.next = NULL;
+    queue_move(&w->rec.waiting, &w->waiting);
+    w->pressing_count = 0;
+}
+
+void writer_journal(struct writer *w, const struct journal_options *options)
+{
+    CHECK(w->rec.journal == NULL);
+    CHECK(w->rec.next == NULL);
+    w->rec.next = journal_new(options);
+    w->rec.begin = (struct writer_job){.run = begin_run, .done = begin_done, .size_bytes = 64};
+    writer_submit(w, &w->rec.begin);
+}
+
+const struct journal *writer_has_journal(const struct writer *w)
+{
+    return w->rec.journal;
 }

@@ -1,4 +1,4 @@
-/* One look into a page of a directory of the bank's, file by file. For inbound.c and inbound_fetch.c only. */
+/* One look into a page of a directory of the bank's, file by file. Private to inbound*.c. */
 #ifndef SHARD_DUTIES_INBOUND_ERRAND_H
 #define SHARD_DUTIES_INBOUND_ERRAND_H
 
@@ -24,8 +24,18 @@ struct inbound_pass {
     char why[BANK_TEXT_SIZE]; /* The bank refused something of a file in those pages; "": not so. */
 };
 
+struct inbound_errand;
+
+/* Where an errand continues when the work on one file has ended. */
+struct errand_steps {
+    void (*next)(struct inbound_errand *x);
+    void (*look)(struct inbound_errand *x);
+    void (*next_member)(struct inbound_errand *x);
+};
+
 struct inbound_errand {
     struct inbound *owner;
+    const struct errand_steps *steps;
     uint64_t term;
     struct duty_settings *settings;
     bool is_away; /* A request or a work has it, and it must stay. */
@@ -78,6 +88,29 @@ static inline const char *errand_name(const struct inbound_errand *x)
     return x->names[x->at].text;
 }
 
+/* Continue with the next file. After the last one the errand ends. */
+static inline void errand_next(struct inbound_errand *x)
+{
+    x->steps->next(x);
+}
+
+/* Start again with the current file, from its size on. */
+static inline void errand_look(struct inbound_errand *x)
+{
+    x->steps->look(x);
+}
+
+/* Continue with the next member of the archive that is being unpacked. */
+static inline void errand_next_member(struct inbound_errand *x)
+{
+    x->steps->next_member(x);
+}
+
+void errand_free(struct inbound_errand *x);
+/* Free x; its directory is due again in next_ms. */
+void errand_leave(struct inbound_errand *x, uint64_t next_ms);
+/* Count a failure (why) or a success (NULL), then errand_leave(). */
+void errand_end(struct inbound_errand *x, const char *why, uint64_t next_ms);
 /* A request about the file at hand, or (name NULL) the directory. */
 void errand_send(struct inbound_errand *x, enum bank_op op, void (*done)(struct bank_request *r));
 /* Its answer came. false: nobody needs it any more, and x is gone. */
@@ -87,16 +120,14 @@ void errand_refused(struct inbound_errand *x, const struct bank_request *r);
 /* The log or the rows did not answer as they should: the directory is looked into again after a while, and after some
  * such tries people are told. x is gone. */
 void errand_put_off(struct inbound_errand *x, const char *why);
+/* Return what was seen of this file, or NULL. */
+struct inbound_watch *errand_watch_of(struct inbound *k, size_t dir, const char *name);
 /* What this leader has seen of the file at hand; NULL: others come first. */
 struct inbound_watch *errand_watched(struct inbound_errand *x);
 /* So long a file must not have changed before it is read. */
 uint64_t errand_wait_ms(const struct inbound_errand *x);
 /* For how long the bank has changed nothing of it. */
 uint64_t errand_still_ms(const struct inbound_errand *x, const struct inbound_watch *w);
-/* On to the next file; behind the last one the errand is over. */
-void errand_next(struct inbound_errand *x);
-/* The file at hand once more, from its size on. */
-void errand_look(struct inbound_errand *x);
 /* The file is new: it is fetched once it is still. */
 void errand_watch(struct inbound_errand *x);
 /* The file is worth reading. */
@@ -105,12 +136,12 @@ void errand_fetch(struct inbound_errand *x);
 void errand_go_on(struct inbound_errand *x, uint64_t number);
 /* All pieces of x->number are in the log: are they what came? Then the file counts. */
 void errand_finish(struct inbound_errand *x);
-/* inbound_unpack.c. Does it look like one that is encrypted, or an archive, as its setting has it? */
+/* Does it look like one that is encrypted, or an archive, as its setting has it? */
 bool errand_is_packed(const struct inbound_settings *d, struct span front);
 /* This one is: what is in it is taken as files of their own. */
 void errand_unpack(struct inbound_errand *x, const struct inbound_row *packed);
-/* One of these is in the log: on to the next. */
-void errand_next_member(struct inbound_errand *x);
+/* Take the next file out of it. */
+void errand_take_member(struct inbound_errand *x);
 /* What people should know of it, once: the file can't be taken. */
 void errand_fail(struct inbound_errand *x, uint64_t number, const char *reason);
 #endif

@@ -7,17 +7,6 @@
 
 #include "shard/duties/inbound_errand.h"
 
-bool errand_is_packed(const struct inbound_settings *d, struct span front)
-{
-    const uint8_t *p = front.p;
-    if (front.n < 4) {
-        return false;
-    }
-    bool is_gzip = p[0] == 0x1f && p[1] == 0x8b;
-    bool is_zip = memcmp(p, "PK\3\4", 4) == 0;
-    return (d->unpacks && (is_gzip || is_zip)) || (d->decrypt.n > 0 && bank_is_message(front));
-}
-
 /* --- Its end ---------------------------------------------------------------------------------------- */
 
 static void on_ended(void *owner, enum sg_err err, const struct command_result *result)
@@ -75,7 +64,7 @@ static void on_member(void *owner, enum sg_err err, const struct command_result 
     }
 }
 
-void errand_next_member(struct inbound_errand *x)
+void errand_take_member(struct inbound_errand *x)
 {
     struct bank_member m;
     char name[INBOUND_NAME_SIZE_MAX + 1];
@@ -85,7 +74,7 @@ void errand_next_member(struct inbound_errand *x)
         return;
     }
     if (m.data.n == 0) {
-        errand_next_member(x); /* At most INBOUND_PACKED_FILES_MAX of them. */
+        errand_take_member(x); /* At most INBOUND_PACKED_FILES_MAX of them. */
         return;
     }
     name_member(x, m.name, name);
@@ -115,7 +104,7 @@ static void unpacked(struct bank_request *r)
         x->content = r->content;
         r->content = BYTES_NONE;
         x->rest = span_bytes(&x->content);
-        errand_next_member(x);
+        errand_take_member(x);
     } else if (r->answer == BANK_FAILED) {
         end_packed(x, r->text);
     } else {

@@ -16,14 +16,6 @@ static void look_final_enter(struct upload *u)
     upload_stat(u, NULL);
 }
 
-void upload_is_in_the_way(struct upload *u)
-{
-    (void)snprintf(u->reason, sizeof u->reason,
-                   "another file stands at the bank under the name %s: ours was not %s", u->name,
-                   u->promise == BANK_CLASS_DIRECT ? "written" : "moved");
-    upload_move(u, UPLOAD_HOLD);
-}
-
 static void look_final_answered(struct upload *u, const struct bank_request *r)
 {
     if (r->answer != BANK_OK && r->answer != BANK_ABSENT) {

@@ -40,8 +40,6 @@ extern const struct upload_step_ops upload_ended_ops;
 struct bank_request *upload_push(struct upload *u, enum bank_op op, const char *suffix);
 /* What came of it. */
 void upload_pushed(struct upload *u, const struct bank_request *r);
-/* F is somebody else's: HOLD. */
-void upload_is_in_the_way(struct upload *u);
 /* T, F and what the log says of an attempt of class hold that nobody has pushed yet, or of one of
  * class full at an endpoint that is less by now. false: neither of them. */
 bool upload_choose_push(struct upload *u);

@@ -1,5 +1,3 @@
-#include "shard/upload/walk.h"
-
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -7,6 +5,7 @@
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
 #include "shard/state/rows/life.h"
+#include "shard/upload/walk.h"
 
 static void proceed(struct uploads *us);
 
@@ -335,6 +334,11 @@ void upload_name(const struct upload *u, uint64_t attempt, const char *suffix, c
     int n = snprintf(out, BANK_NAME_SIZE, "%s-%s-%" PRIu64 "%s", e->cluster, aba_text(e->routing_number, aba),
                      attempt, suffix);
     CHECK(n > 0 && n < BANK_NAME_SIZE);
+}
+
+bool upload_is_push(const struct bank_request *r)
+{
+    return r->not_after_ms != 0 || r->op == BANK_WRITE;
 }
 
 struct bank_request *upload_request(struct upload *u, enum bank_op op, const char *suffix)

@@ -1,10 +1,7 @@
 /* What several steps are made of. */
 #include "shard/upload/walk.h"
 
-bool upload_is_push(const struct bank_request *r)
-{
-    return r->not_after_ms != 0 || r->op == BANK_WRITE;
-}
+#include <stdio.h>
 
 void upload_unclear(struct upload *u, enum upload_step next, const struct bank_request *r)
 {
@@ -39,4 +36,12 @@ void upload_back_to_start(struct upload *u, const struct command_result *result)
     (void)result;
     duty_wake(u->uploads->env, DUTY_OVERDUE | DUTY_UPLOADS); /* It may have ended by a person's word. */
     upload_move(u, UPLOAD_START);
+}
+
+void upload_is_in_the_way(struct upload *u)
+{
+    (void)snprintf(u->reason, sizeof u->reason,
+                   "another file stands at the bank under the name %s: ours was not %s", u->name,
+                   u->promise == BANK_CLASS_DIRECT ? "written" : "moved");
+    upload_move(u, UPLOAD_HOLD);
 }

@@ -92,5 +92,7 @@ void upload_create(struct upload *u, const char *suffix, struct bytes *data, con
 /* A command about the current attempt; HOLD with u->reason and u->is_resolving. */
 void upload_commit_attempt(struct upload *u, enum command_kind kind);
 void upload_back_to_start(struct upload *u, const struct command_result *result);
+/* F is somebody else's: HOLD. */
+void upload_is_in_the_way(struct upload *u);
 
 #endif

@@ -1,18 +1,23 @@
-#include "storage/lmdb/lmdb_store.h"
-#include "storage/lmdb/lmdb_trap.h"
+#include "storage/lmdb/lmdb_kv.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <lmdb.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-
-#include <lmdb.h>
+#include <unistd.h>
 
 #include "proto/base/limits.h"
 #include "proto/base/logger.h"
 #include "proto/base/mem.h"
 #include "storage/lmdb/lmdb_pages.h"
+#include "storage/lmdb/lmdb_store.h"
+#include "storage/lmdb/lmdb_trap.h"
 
 #define FREE_PAGES_DBI 0 /* LMDB keeps its free pages in a table of its own, */
 #define TABLES_DBI 1     /* and in another one where each table begins. */
@@ -250,6 +255,24 @@ static void lmdb_abort(void *impl, struct kv_txn *txn)
         end_write(s, txn);
     } else {
         end_read(s, txn);
+    }
+}
+
+bool lmdb_join_path(char out[PATH_MAX], const char *dir, const char *name)
+{
+    int n = snprintf(out, PATH_MAX, "%s/%s", dir, name);
+    return n > 0 && n < PATH_MAX;
+}
+
+/* Leave the file that tells the next process to make the store anew. */
+static void lmdb_store_distrust(const struct lmdb_store *s)
+{
+    char path[PATH_MAX];
+    int fd = lmdb_join_path(path, s->dir, LMDB_DISTRUST_NAME)
+                 ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600)
+                 : -1;
+    if (fd >= 0) {
+        (void)close(fd);
     }
 }
 
@@ -521,6 +544,28 @@ void lmdb_readers_free(struct lmdb_readers *r)
     }
     (void)pthread_mutex_destroy(&r->mutex);
     mem_free(r);
+}
+
+void lmdb_store_free(struct lmdb_store *s)
+{
+    mem_free(s->data_path);
+    mem_free(s->name);
+    mem_free(s->suspect);
+    mem_free(s->dir);
+    mem_free(s);
+}
+
+void lmdb_store_close(void *impl)
+{
+    struct lmdb_store *s = impl;
+    CHECK(atomic_load(&s->open_count) == 0);
+    lmdb_trap_unwatch(&s->place);
+    lmdb_readers_free(s->readers);
+    mdb_env_close(s->env);
+    if (s->lock != NULL) {
+        lmdb_lock_release(s->lock);
+    }
+    lmdb_store_free(s);
 }
 
 const struct kv_ops lmdb_store_ops = {

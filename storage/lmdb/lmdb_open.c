@@ -20,44 +20,6 @@
 
 #define DATA_NAME "data.mdb" /* LMDB's. */
 
-static bool join_path(char out[PATH_MAX], const char *dir, const char *name)
-{
-    int n = snprintf(out, PATH_MAX, "%s/%s", dir, name);
-    return n > 0 && n < PATH_MAX;
-}
-
-static void store_free(struct lmdb_store *s)
-{
-    mem_free(s->data_path);
-    mem_free(s->name);
-    mem_free(s->suspect);
-    mem_free(s->dir);
-    mem_free(s);
-}
-
-void lmdb_store_close(void *impl)
-{
-    struct lmdb_store *s = impl;
-    CHECK(atomic_load(&s->open_count) == 0);
-    lmdb_trap_unwatch(&s->place);
-    lmdb_readers_free(s->readers);
-    mdb_env_close(s->env);
-    if (s->lock != NULL) {
-        lmdb_lock_release(s->lock);
-    }
-    store_free(s);
-}
-
-void lmdb_store_distrust(const struct lmdb_store *s)
-{
-    char path[PATH_MAX];
-    int fd =
-        join_path(path, s->dir, LMDB_DISTRUST_NAME) ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) : -1;
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-}
-
 static void on_assert(MDB_env *env, const char *message)
 {
     struct lmdb_store *s = mdb_env_get_userctx(env);
@@ -95,7 +57,7 @@ static enum sg_err prepare_dir(const struct lmdb_options *options, struct why wh
     }
     char path[PATH_MAX];
     struct stat st;
-    if (!join_path(path, options->dir, DATA_NAME)) {
+    if (!lmdb_join_path(path, options->dir, DATA_NAME)) {
         return explain(why, options->dir, DATA_NAME, mdb_strerror(ENAMETOOLONG), SG_IO);
     }
     if (stat(path, &st) != 0) {
@@ -154,7 +116,7 @@ static int note_place(struct lmdb_store *s)
     if (fstat(fd, &st) != 0) {
         return errno;
     }
-    if (!join_path(path, s->dir, DATA_NAME)) {
+    if (!lmdb_join_path(path, s->dir, DATA_NAME)) {
         return ENAMETOOLONG;
     }
     s->data_path = mem_strdup(path);
@@ -203,7 +165,7 @@ static enum sg_err open_tables(struct lmdb_store *s, bool read_only, const char 
 static int sync_dir(const char *dir, const char *below)
 {
     char path[PATH_MAX];
-    if (!join_path(path, dir, below)) {
+    if (!lmdb_join_path(path, dir, below)) {
         return ENAMETOOLONG;
     }
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -229,7 +191,7 @@ static struct lmdb_store *store_new(const struct lmdb_options *options)
     s->name = mem_strdup(options->name);
     s->dir = mem_strdup(options->dir);
     char path[PATH_MAX];
-    if (!options->read_only && join_path(path, options->dir, LMDB_SUSPECT_NAME)) {
+    if (!options->read_only && lmdb_join_path(path, options->dir, LMDB_SUSPECT_NAME)) {
         s->suspect = mem_strdup(path);
     }
     s->place = (struct lmdb_place){s->name, s->suspect};
@@ -280,7 +242,7 @@ err_after_lock:
     lmdb_lock_release(s->lock);
 err_after_new:
     lmdb_readers_free(s->readers);
-    store_free(s);
+    lmdb_store_free(s);
     CHECK(err != SG_OK);
     return err;
 }
@@ -334,7 +296,7 @@ static enum sg_err is_whole_store(const char *dir, struct why why)
     struct lmdb_pages pages;
     char suspect[PATH_MAX];
     char text[256];
-    if (!join_path(suspect, dir, LMDB_SUSPECT_NAME)) {
+    if (!lmdb_join_path(suspect, dir, LMDB_SUSPECT_NAME)) {
         return explain(why, dir, DATA_NAME, mdb_strerror(ENAMETOOLONG), SG_IO);
     }
     if (access(suspect, F_OK) == 0) {
@@ -384,7 +346,7 @@ static int keep_owner(const char *old, const char *new)
 static int take_place(const char *dir, const char *new, const char *old)
 {
     char readers[PATH_MAX];
-    bool is_done = join_path(readers, dir, READERS_NAME) && flush_path(new) && rename(new, old) == 0 &&
+    bool is_done = lmdb_join_path(readers, dir, READERS_NAME) && flush_path(new) && rename(new, old) == 0 &&
                    (unlink(readers) == 0 || errno == ENOENT) && flush_path(dir);
     return is_done ? 0 : errno;
 }
@@ -403,8 +365,8 @@ enum sg_err lmdb_kv_compact(const char *dir, uint64_t *before_bytes, uint64_t *a
     char old[PATH_MAX];
     char new[PATH_MAX];
     char place[PATH_MAX];
-    if (!join_path(old, dir, DATA_NAME) || !join_path(place, dir, COMPACT_NAME) ||
-        !join_path(new, dir, COMPACT_NAME "/" DATA_NAME)) {
+    if (!lmdb_join_path(old, dir, DATA_NAME) || !lmdb_join_path(place, dir, COMPACT_NAME) ||
+        !lmdb_join_path(new, dir, COMPACT_NAME "/" DATA_NAME)) {
         return explain(why, dir, DATA_NAME, mdb_strerror(ENAMETOOLONG), SG_IO);
     }
     if (access(old, F_OK) != 0) {

@@ -4,6 +4,7 @@
 #ifndef STORAGE_LMDB_LMDB_STORE_H
 #define STORAGE_LMDB_LMDB_STORE_H
 
+#include <limits.h>
 #include <sys/types.h>
 
 #include "storage/kv.h"
@@ -29,8 +30,10 @@ struct lmdb_store {
 
 extern const struct kv_ops lmdb_store_ops;
 void lmdb_store_close(void *impl);
-/* Leave the file that tells the next process to make the store anew. */
-void lmdb_store_distrust(const struct lmdb_store *s);
+/* Free the memory of a store whose environment is closed. */
+void lmdb_store_free(struct lmdb_store *s);
+/* Write "dir/name" to out. Return false if it does not fit. */
+bool lmdb_join_path(char out[PATH_MAX], const char *dir, const char *name);
 /* Bytes of the pages in use. */
 uint64_t lmdb_store_used_bytes(void *impl);
 
