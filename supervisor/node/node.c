@@ -173,6 +173,7 @@ enum sg_err node_new(const struct node_options *options, struct node **out, char
     clock_init(&n->clocks, options->clock_off_max_ms);
     known_count_clocks(n);
     lanes_init(n);
+    n->on_formed = node_run;
     forming_init(n);
     audit_init(n, &(struct audit_router){.start = route_start, .request = route_own});
     audit_group_init(n);

@@ -32,6 +32,7 @@ struct node {
     enum node_state state;
     struct identity identity;
     bool formed;
+    void (*on_formed)(struct node *n); /* Called once, when formed becomes true in this process. */
     uint64_t started_wall_ms;
     char refusal[256];
     uint64_t refused_ms;                   /* Monotonic, when that was last said. */
@@ -125,14 +126,17 @@ unsigned relocate_own_lane(const struct node *n, uint64_t group);
 struct lane *node_lane_of(struct node *n, uint64_t group);
 /* Any thread. */
 void node_fatal(struct node *n, enum sg_err err, const char *why);
-/* Tell every lane on its own loop. */
-void node_lanes_tell(struct node *n, uint64_t peer, void (*tell)(struct lane *l, uint64_t peer));
-/* What frames to this peer must show from now on, on every lane. */
-void node_lanes_prove(struct node *n, uint64_t peer, const struct proof *proof);
 
 /* Another node's words before they go into JSON and logs: what is not printable
  * ASCII becomes '?'. Returns text. */
 char *node_clean_text(char *text);
+
+/* --- cluster/members.c --- */
+
+/* Tell every lane on its own loop. */
+void node_lanes_tell(struct node *n, uint64_t peer, void (*tell)(struct lane *l, uint64_t peer));
+/* What frames to this peer must show from now on, on every lane. */
+void node_lanes_prove(struct node *n, uint64_t peer, const struct proof *proof);
 
 /* --- lifecycle.c --- */
 

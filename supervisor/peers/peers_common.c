@@ -1,5 +1,4 @@
 /* What both transports use: the link's lock, its members, and the events that they hand to the loop. */
-#include <nng/nng.h>
 #include <pthread.h>
 #include <stddef.h>
 #include <string.h>

@@ -2,12 +2,8 @@
 #include "supervisor/banks/directory/directory_answer.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
-#include <unistd.h>
 
 void directory_answer(struct bank_request *r, enum bank_answer answer, const char *text)
 {

@@ -279,7 +279,7 @@ static void form(struct node *n)
             forming_greet(n, &n->members[id - 1], false);
         }
     }
-    node_run(n);
+    n->on_formed(n);
 }
 
 static void form_if_complete(struct node *n)

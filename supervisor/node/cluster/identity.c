@@ -5,10 +5,10 @@
 
 #include "proto/base/fault.h"
 #include "proto/level.h"
-#include "storage/log.h"
 #include "storage/journal/replay.h"
+#include "storage/log.h"
+#include "supervisor/node/cluster/spread.h"
 #include "supervisor/node/node_impl.h"
-#include "supervisor/node/control/spread.h"
 
 #define META_STARTED "started" /* Wall clock, milliseconds. */
 

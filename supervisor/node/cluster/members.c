@@ -2,7 +2,9 @@
 
 #include <string.h>
 
+#include "proto/base/mem.h"
 #include "shardgate/version.h"
+#include "supervisor/node/node.h"
 #include "supervisor/node/node_impl.h"
 
 /* Silent for this long and linked or not: not counted on. */
@@ -12,6 +14,54 @@
 #define MEMBER_REFUSED_MS 5000
 
 #define NEXT_LASTS_MS 5000 /* A new data directory that says nothing for so long is not there. */
+
+struct peer_note {
+    struct task task;
+    struct lane *lane;
+    uint64_t peer;
+    struct proof proof; /* For prove_run(). */
+    void (*tell)(struct lane *l, uint64_t peer);
+};
+
+static void peer_note_run(struct task *t)
+{
+    struct peer_note *note = CONTAINER_OF(t, struct peer_note, task);
+    note->tell(note->lane, note->peer);
+    mem_free(note);
+}
+
+void node_lanes_tell(struct node *n, uint64_t peer, void (*tell)(struct lane *l, uint64_t peer))
+{
+    tell(&n->lanes[0], peer);
+    for (size_t i = 1; i < n->options.lanes_count; i++) {
+        struct peer_note *note = mem_zalloc(1, sizeof *note);
+        note->lane = &n->lanes[i];
+        note->peer = peer;
+        note->tell = tell;
+        note->task.run = peer_note_run;
+        loop_post(n->lanes[i].loop, &note->task);
+    }
+}
+
+static void prove_run(struct task *t)
+{
+    struct peer_note *note = CONTAINER_OF(t, struct peer_note, task);
+    outbox_prove(note->lane->outbox, note->peer, &note->proof);
+    mem_free(note);
+}
+
+void node_lanes_prove(struct node *n, uint64_t peer, const struct proof *proof)
+{
+    outbox_prove(n->lanes[0].outbox, peer, proof);
+    for (size_t i = 1; i < n->options.lanes_count; i++) {
+        struct peer_note *note = mem_zalloc(1, sizeof *note);
+        note->lane = &n->lanes[i];
+        note->peer = peer;
+        note->proof = *proof;
+        note->task.run = prove_run;
+        loop_post(n->lanes[i].loop, &note->task);
+    }
+}
 
 bool member_is_alive(const struct node *n, uint64_t id)
 {

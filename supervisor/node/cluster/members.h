@@ -99,7 +99,7 @@ void member_new_proof(struct node *n, struct node_member *m);
  * which is not the one that the catalog names? It is members[id - 1].next. */
 bool placing_has_next(const struct node *n, const struct node_settings *node);
 
-/* --- heartbeat.c --- */
+/* --- supervisor/node/heartbeat.c --- */
 
 void members_tick(struct node *n);
 /* A connection came up: what this node is and leads goes with it, so that the other

@@ -1,6 +1,6 @@
 /* A node starts with more lanes than its data directory has: its groups are spread anew, before anything runs. */
-#ifndef SUPERVISOR_NODE_CONTROL_SPREAD_H
-#define SUPERVISOR_NODE_CONTROL_SPREAD_H
+#ifndef SUPERVISOR_NODE_CLUSTER_SPREAD_H
+#define SUPERVISOR_NODE_CLUSTER_SPREAD_H
 
 #include "storage/own_lanes.h"
 

@@ -1,4 +1,4 @@
-#include "supervisor/node/control/spread.h"
+#include "supervisor/node/cluster/spread.h"
 
 #include <stdio.h>
 #include <string.h>
