@@ -13,49 +13,11 @@ import re
 KNOWN = """
 shard/ach/build/passed.c shard/ach/rules/validate.c
 
-shard/ach/verify/check.c shard/ach/verify/check_batch.c shard/ach/verify/check_entry.c
-
-shard/duties/inbound.c shard/duties/inbound_fetch.c shard/duties/inbound_unpack.c
-
-shard/state/admin/retention.c shard/state/files/abandon.c shard/state/files/encrypted.c shard/state/files/member.c
-shard/state/files/partner.c shard/state/files/push.c shard/state/files/requeue.c shard/state/files/seal.c shard/state/files/seal_steps.c
-shard/state/files/upload.c shard/state/holds/hold.c shard/state/inbound/answer.c shard/state/inbound/dishonor.c
-shard/state/inbound/inbound.c shard/state/inbound/inbound_key.c shard/state/inbound/inbound_read.c shard/state/inbound/items.c
-shard/state/inbound/match.c shard/state/inbound/rates.c shard/state/inbound/returns.c shard/state/rows/attempts.c shard/state/rows/block.c
-shard/state/rows/query.c shard/state/rows/store.c shard/state/rows/tag.c shard/state/rows/walk.c shard/state/transfers/receiver.c
-shard/state/transfers/reversal.c shard/state/transfers/waiting.c
-
-shard/state/holds/release.c shard/state/transfers/cancel.c
-
-shard/upload/deliver.c shard/upload/push.c
-
-shard/upload/upload.c shard/upload/walk.c
-
-storage/lmdb/lmdb_kv.c storage/lmdb/lmdb_open.c
-
-storage/writer.c storage/writer_journal.c
-
 supervisor/achgateway/api/gateway.c supervisor/achgateway/api/gateway_again.c supervisor/achgateway/api/gateway_files.c
 supervisor/achgateway/api/gateway_shards.c supervisor/achgateway/api/gateway_waiting.c supervisor/http/api/events.c
 supervisor/http/api/files.c supervisor/http/api/health.c supervisor/http/api/taking.c supervisor/http/api/transfers.c
 supervisor/http/api/verbs.c supervisor/http/http.c supervisor/http/pages/pages.c supervisor/http/pages/pages_ask.c
 supervisor/http/pages/pages_some.c supervisor/http/pages/sign_in.c supervisor/http/routes.c
-
-supervisor/banks/directory/directory.c supervisor/banks/directory/directory_file.c supervisor/banks/directory/directory_list.c
-
-supervisor/banks/ftp/ftp_probe.c supervisor/banks/ftp/ftp_work.c
-
-supervisor/banks/sftp/sftp_create.c supervisor/banks/sftp/sftp_probe.c supervisor/banks/sftp/sftp_work.c
-
-supervisor/banks/sftp/ssh_line.c supervisor/banks/sftp/ssh_login.c
-
-supervisor/catalog/apply.c supervisor/catalog/decide.c supervisor/catalog/model.c supervisor/catalog/past.c supervisor/catalog/plan.c
-supervisor/catalog/unknown.c
-
-supervisor/catalog/check.c supervisor/catalog/check_ftp.c supervisor/catalog/check_gpg.c supervisor/catalog/check_hook.c
-supervisor/catalog/check_sftp.c supervisor/catalog/check_shared.c supervisor/catalog/check_users.c supervisor/catalog/check_way.c
-
-supervisor/catalog/nodes.c supervisor/catalog/operate.c
 
 supervisor/cli/access.c supervisor/cli/call.c supervisor/cli/carry_out.c supervisor/cli/commands/verbs_access.c
 supervisor/cli/commands/verbs_cluster.c supervisor/cli/commands/verbs_export.c supervisor/cli/each.c supervisor/cli/find.c
@@ -69,18 +31,6 @@ supervisor/cli/completion.c supervisor/cli/completion_names.c supervisor/cli/hel
 supervisor/client/client.c supervisor/client/gather.c
 
 supervisor/config/endpoint_ftp.c supervisor/config/endpoint_gpg.c supervisor/config/endpoint_way.c supervisor/config/endpoint_yaml.c
-
-supervisor/node/cluster/forming.c supervisor/node/cluster/identity.c supervisor/node/cluster/known.c supervisor/node/cluster/leave.c
-supervisor/node/cluster/members.c supervisor/node/cluster/node_keys.c supervisor/node/cluster/reach.c supervisor/node/cluster/upgrade.c
-supervisor/node/control/placing.c supervisor/node/control/placing_pace.c supervisor/node/control/reconcile.c
-supervisor/node/control/rehearse.c supervisor/node/control/relocate.c supervisor/node/control/steer.c supervisor/node/lane/lane.c
-supervisor/node/lane/lane_drill.c supervisor/node/lane/lane_lead.c supervisor/node/lane/lane_leave.c supervisor/node/lane/lane_move.c
-supervisor/node/lane/lane_open.c supervisor/node/lane/lane_place.c supervisor/node/lane/lane_restore.c supervisor/node/lane/lane_salvage.c
-supervisor/node/lane/lane_steer.c supervisor/node/lane/slow.c supervisor/node/node.c supervisor/node/requests/audit.c
-supervisor/node/requests/audit_group.c supervisor/node/requests/call.c supervisor/node/requests/rights.c supervisor/node/requests/route.c
-supervisor/node/requests/route_in.c
-
-supervisor/peers/peers.c supervisor/peers/peers_in.c supervisor/peers/peers_out.c supervisor/peers/peers_uv.c
 
 supervisor/verbs/handlers/verbs_catalog.c supervisor/verbs/handlers/verbs_change.c supervisor/verbs/handlers/verbs_proposals.c
 supervisor/verbs/handlers/verbs_requeue.c
