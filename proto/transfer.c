@@ -4,6 +4,7 @@
 
 #include "proto/base/limits.h"
 #include "proto/level.h"
+#include "proto/transfer_field.h"
 #include "proto/transfer_wire.h"
 #include "transfer.pb-c.h"
 
@@ -27,77 +28,42 @@ SAME_NUMBER(ACCOUNT_SAVINGS, SHARDGATE__V1__ACCOUNT_TYPE__ACCOUNT_TYPE_SAVINGS);
 SAME_NUMBER(ACCOUNT_LEDGER, SHARDGATE__V1__ACCOUNT_TYPE__ACCOUNT_TYPE_LEDGER);
 SAME_NUMBER(ACCOUNT_LOAN, SHARDGATE__V1__ACCOUNT_TYPE__ACCOUNT_TYPE_LOAN);
 
-static const char *const side_names[SIDES] = {"", "credit", "debit"};
-static const char *const account_type_names[ACCOUNT_TYPES] = {"", "checking", "savings", "ledger", "loan"};
-
-/* The number of text in names, 0 (which is NONE everywhere) when it is not there. */
-static unsigned name_find(const char *const *names, unsigned count, struct span text)
-{
-    for (unsigned i = 1; i < count; i++) {
-        if (span_is(text, names[i])) {
-            return i;
-        }
-    }
-    return 0;
-}
-
-const char *side_name(enum side side)
-{
-    return (unsigned)side < SIDES ? side_names[side] : "";
-}
-
-const char *account_type_name(enum account_type type)
-{
-    return (unsigned)type < ACCOUNT_TYPES ? account_type_names[type] : "";
-}
-
-enum side side_parse(struct span text)
-{
-    return (enum side)name_find(side_names, SIDES, text);
-}
-
-enum account_type account_type_parse(struct span text)
-{
-    return (enum account_type)name_find(account_type_names, ACCOUNT_TYPES, text);
-}
-
 #define AT(member) offsetof(struct transfer, member)
+
+/* Sizes and the amount are not limited here, so that a request can carry a bad payment and get a reason for it. */
+#define WIRE_OF_TEXT(name, max) WIRE_SPAN, AT(name), 0, SIZE_MAX
+#define WIRE_OF_TEXTS(name, max) WIRE_SPANS, AT(name), 0, SIZE_MAX, .beside = AT(name##_count)
+#define WIRE_OF_JSON WIRE_OF_TEXT
+#define WIRE_OF_BYTES WIRE_OF_TEXT
+#define WIRE_OF_ABA(name, max) WIRE_U32, AT(name), 0, ABA_MAX
+#define WIRE_OF_DAY(name, max) WIRE_DAY, AT(name), 0, WIRE_DAY_MAX
+#define WIRE_OF_CENTS(name, max) WIRE_SIGNED, AT(name), 0, 0
+#define WIRE_OF_FLAG(name, max) WIRE_BOOL, AT(name), 0, 1
+#define WIRE_OF_SEC(name, max) WIRE_ENUM, AT(name), 0, SECS_ALL - 1
+#define WIRE_OF_SIDE(name, max) WIRE_ENUM, AT(name), 0, SIDES - 1
+#define WIRE_OF_ACCOUNT_TYPE(name, max) WIRE_ENUM, AT(name), 0, ACCOUNT_TYPES - 1
+#define WIRE_OF_PAYMENT_TYPE(name, max) WIRE_CHAR, AT(name), 0, UINT8_MAX
+#define WIRE_OF_U32(name, max) WIRE_U32, AT(name), 0, (max)
+#define WIRE_OF_U64(name, max) WIRE_U64, AT(name), 0, (max)
+
 static const struct wire_field fields[] = {
-    {2, WIRE_SPAN, AT(id), 0, SIZE_MAX},
-    {3, WIRE_U32, AT(routing_number), 0, ABA_MAX},
-    {4, WIRE_SPAN, AT(originator), 0, SIZE_MAX},
-    {5, WIRE_ENUM, AT(sec), 0, SECS_ALL - 1},
-    {6, WIRE_SPAN, AT(entry_description), 0, SIZE_MAX},
-    {7, WIRE_ENUM, AT(side), 0, SIDES - 1},
-    {8, WIRE_ENUM, AT(account_type), 0, ACCOUNT_TYPES - 1},
-    {9, WIRE_U32, AT(rdfi), 0, ABA_MAX},
-    {10, WIRE_SPAN, AT(account), 0, SIZE_MAX},
-    {11, WIRE_SIGNED, AT(amount), 0, 0},
-    {12, WIRE_SPAN, AT(name), 0, SIZE_MAX},
-    {13, WIRE_SPAN, AT(individual_id), 0, SIZE_MAX},
-    {14, WIRE_SPAN, AT(discretionary), 0, SIZE_MAX},
-    {15, WIRE_CHAR, AT(payment_type), 0, UINT8_MAX},
-    {16, WIRE_BOOL, AT(prenote), 0, 1},
-    {17, WIRE_BOOL, AT(same_day), 0, 1},
-    {18, WIRE_DAY, AT(effective_date), 0, WIRE_DAY_MAX},
-    {19, WIRE_SPAN, AT(reverses), 0, SIZE_MAX},
-    {20, WIRE_SPAN, AT(metadata), 0, SIZE_MAX},
-    {21, WIRE_SPANS, AT(addenda), 0, SIZE_MAX, .beside = AT(addenda_count)},
-    {22, WIRE_SPAN, AT(cipher), 0, SIZE_MAX},
-    {23, WIRE_SPAN, AT(check_serial), 0, SIZE_MAX},
-    {24, WIRE_SPAN, AT(terminal_city), 0, SIZE_MAX},
-    {25, WIRE_SPAN, AT(terminal_state), 0, SIZE_MAX},
-    {26, WIRE_SPAN, AT(retries), 0, SIZE_MAX},
-    {27, WIRE_SPAN, AT(after_prenote), 0, SIZE_MAX},
-    {28, WIRE_BOOL, AT(hold), 0, 1},
-    {29, WIRE_SPAN, AT(records), 0, SIZE_MAX},
-    {30, WIRE_SPAN, AT(corrects), 0, SIZE_MAX},
-    {40, WIRE_U64, AT(dishonors), 0, UINT64_MAX},
-    {41, WIRE_U32, AT(trace_sequence), 0, TRACE_SEQUENCE_MAX},
+#define FIELD(number, name, ID, type, max, ...) {(number), WIRE_OF_##type(name, max)},
+#include "proto/transfer.def"
+#undef FIELD
 };
-static const uint8_t last[] = {0, 21, 41, 41};
+static const uint8_t last[] = {0, FIELD_ADDENDA, FIELD_TRACE_SEQUENCE, FIELD_END - 1};
 CHECK_STATIC(sizeof(last) == LEVEL_MAX + 1, "a number for each level");
 
+uint32_t transfer_field_level(enum transfer_field field)
+{
+    uint32_t level = LEVEL_MIN;
+    while (level < LEVEL_MAX && last[level] < field) {
+        level++;
+    }
+    return level;
+}
+
+/* A row for each field that is FIELD_ENCRYPTED. The message has its own numbers. */
 static const struct wire_field people_fields[] = {
     {1, WIRE_SPAN, AT(account), 0, SIZE_MAX},
     {2, WIRE_SPAN, AT(name), 0, SIZE_MAX},
@@ -140,42 +106,6 @@ const struct wire_message transfer_bounded_message = {
     .is_valid = is_bounded,
 };
 
-/* What is encrypted is nowhere else. */
-static bool is_apart(const struct transfer *t)
-{
-    size_t clear =
-        t->account.n + t->name.n + t->individual_id.n + t->check_serial.n + t->metadata.n + t->records.n;
-    for (size_t i = 0; i < t->addenda_count; i++) {
-        clear += t->addenda[i].n;
-    }
-    return t->cipher.n == 0 ||
-           (t->cipher.n > CIPHER_OVERHEAD_BYTES &&
-            t->cipher.n <= CIPHER_OVERHEAD_BYTES + TRANSFER_CIPHER_SIZE_MAX && clear == 0);
-}
-
-bool transfer_is_bounded(const struct transfer *t)
-{
-    bool is_passed = sec_is_passed(t->sec);
-    if (t->addenda_count > (is_passed ? PASSED_ADDENDA_MAX : TRANSFER_ADDENDA_MAX) ||
-        t->records.n > (is_passed ? PASSED_RECORDS_SIZE : 0)) {
-        return false;
-    }
-    for (size_t i = 0; i < t->addenda_count; i++) {
-        if (t->addenda[i].n > (is_passed ? ACH_RECORD_SIZE : ADDENDA_TEXT_SIZE)) {
-            return false;
-        }
-    }
-    return t->id.n >= 1 && t->id.n <= TRANSFER_ID_SIZE_MAX && t->originator.n <= NAME_SIZE_MAX &&
-           t->entry_description.n <= ENTRY_DESCRIPTION_SIZE_MAX && t->account.n <= ACCOUNT_SIZE_MAX &&
-           t->amount.n >= 0 && t->amount.n <= AMOUNT_MAX_CENTS && t->name.n <= RECEIVER_NAME_SIZE_MAX &&
-           t->individual_id.n <= INDIVIDUAL_ID_SIZE_MAX && t->discretionary.n <= DISCRETIONARY_SIZE_MAX &&
-           t->check_serial.n <= CHECK_SERIAL_SIZE_MAX && t->terminal_city.n <= TERMINAL_CITY_SIZE_MAX &&
-           t->terminal_state.n <= TERMINAL_STATE_SIZE && t->reverses.n <= TRANSFER_ID_SIZE_MAX &&
-           t->retries.n <= TRANSFER_ID_SIZE_MAX && t->after_prenote.n <= TRANSFER_ID_SIZE_MAX &&
-           t->corrects.n <= TRANSFER_ID_SIZE_MAX && t->metadata.n <= TRANSFER_METADATA_SIZE_MAX &&
-           is_apart(t);
-}
-
 void transfer_encode(const struct transfer *t, struct bytes *out)
 {
     wire_encode(&transfer_message, t, out);
@@ -206,8 +136,9 @@ uint32_t transfer_key(const struct transfer *t)
 
 void transfer_seal(struct transfer *t, struct span cipher, struct arena *arena)
 {
+    static const struct transfer empty = {.addenda = NULL};
     t->cipher = cipher;
-    t->account = t->name = t->individual_id = t->check_serial = t->metadata = t->records = SPAN_NONE;
+    transfer_copy_encrypted(t, &empty);
     t->addenda = arena_array(arena, t->addenda_count, sizeof(*t->addenda));
 }
 
@@ -244,13 +175,7 @@ enum sg_err transfer_decrypt(struct transfer *t, const struct keyring *keys, str
     }
     struct transfer clear = *t;
     clear.cipher = SPAN_NONE;
-    clear.account = people.account;
-    clear.name = people.name;
-    clear.individual_id = people.individual_id;
-    clear.check_serial = people.check_serial;
-    clear.metadata = people.metadata;
-    clear.records = people.records;
-    clear.addenda = people.addenda;
+    transfer_copy_encrypted(&clear, &people);
     if (!transfer_is_bounded(&clear)) {
         return SG_INVALID;
     }

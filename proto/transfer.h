@@ -28,43 +28,36 @@ const char *account_type_name(enum account_type type);
 enum side side_parse(struct span text);
 enum account_type account_type_parse(struct span text);
 
+/* The values are the numbers in transfer.proto. They are sent in rejections. */
+enum transfer_field {
+    FIELD_NONE,
+#define FIELD(number, name, ID, ...) FIELD_##ID = (number),
+#include "proto/transfer.def"
+#undef FIELD
+    FIELD_END
+};
+
+#define FIELD_MEMBER_TEXT struct span
+#define FIELD_MEMBER_TEXTS struct span *
+#define FIELD_MEMBER_JSON struct span
+#define FIELD_MEMBER_BYTES struct span
+#define FIELD_MEMBER_ABA struct aba
+#define FIELD_MEMBER_DAY struct day
+#define FIELD_MEMBER_CENTS struct cents
+#define FIELD_MEMBER_FLAG bool
+#define FIELD_MEMBER_SEC enum sec
+#define FIELD_MEMBER_SIDE enum side
+#define FIELD_MEMBER_ACCOUNT_TYPE enum account_type
+#define FIELD_MEMBER_PAYMENT_TYPE char /* 'R' or 'S'. */
+#define FIELD_MEMBER_U32 uint32_t
+#define FIELD_MEMBER_U64 uint64_t
+
+/* transfer.def describes the members. A field that is left out is empty, zero or false; a day is DAY_NONE. */
 struct transfer {
-    struct span id;            /* 1 to 64 printable ASCII characters. */
-    struct aba routing_number; /* The shard: the bank our file goes to. */
-    struct span originator;    /* Name in the configuration. */
-    enum sec sec;
-    struct span entry_description;
-    enum side side; /* As seen from the receiver's account. */
-    enum account_type account_type;
-    struct aba rdfi;
-    struct span account;
-    struct cents amount;
-    struct span name;
-    struct span individual_id; /* The rest is optional. */
-    struct span discretionary;
-    char payment_type;                         /* 'R', 'S' or 0. */
-    struct span check_serial;                  /* Of a converted check. */
-    struct span terminal_city, terminal_state; /* Where it was taken: POP. */
-    bool prenote;
-    bool same_day;
-    struct day effective_date; /* DAY_NONE: as soon as the rules allow. */
-    struct span reverses;      /* Id of the transfer to reverse. */
-    struct span retries;       /* Id of the debit that came back unpaid and is tried again. */
-    struct span corrects;      /* Id of the one that the bank wants changed: the next one, as it should be. */
-    struct span after_prenote; /* Id of the prenote to the same receiver, whose days it waits for. */
-    uint64_t dishonors;        /* Number of the return (item_row) that it sends back; 0: it is a payment. */
-    uint32_t
-        trace_sequence; /* Its NACHA file gave it this one, which it keeps; 0: it gets the next of its shard. */
-    bool hold;          /* It is accepted as held: it goes when somebody has let it go. */
-    struct span metadata; /* JSON text, never looked at. */
-    /* Of a class that is passed on (sec_is_passed()): its batch header and its entry, a record each, as they came in a
-     * file. addenda hold whole records then, too. What is said of it above is read out of these. */
-    struct span records;
-    struct span *addenda;
+#define FIELD(number, name, ID, type, ...) FIELD_MEMBER_##type name;
+#include "proto/transfer.def"
+#undef FIELD
     size_t addenda_count;
-    /* Unless empty: account, name, individual_id, check_serial, metadata, records and the texts of addenda are in
-     * here, encrypted, and empty above; addenda_count holds. From LEVEL_CIPHER on. */
-    struct span cipher;
     /* Of one that was read: transfer_encode(), for who has changed nothing. Empty: make it. */
     struct span as_read;
 };
@@ -109,6 +102,9 @@ static inline bool transfer_is_zero_dollar(const struct transfer *t)
 {
     return t->amount.n == 0 && !t->prenote && t->addenda_count > 0;
 }
+
+/* Return the bytes of all of t's texts but its addenda. */
+size_t transfer_texts_size(const struct transfer *t);
 
 /* Encrypts what a disk must not tell, under a key that is in the ring. The same content
  * under the same key gives the same transfer. What is new lies in the arena. */

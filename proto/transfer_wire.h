@@ -13,5 +13,7 @@ extern const struct wire_message transfer_bounded_message;
 
 /* Are they? transfer_decode() demands it. */
 bool transfer_is_bounded(const struct transfer *t);
+/* Copy the members that are FIELD_ENCRYPTED. Their texts are shared, and addenda_count is left as it is. */
+void transfer_copy_encrypted(struct transfer *to, const struct transfer *from);
 
 #endif

@@ -64,10 +64,7 @@ static struct answers *answers_of(struct shard_submit *s)
 
 static size_t transfer_size_bytes(const struct transfer *t)
 {
-    size_t n = TRANSFER_OVERHEAD_BYTES + t->id.n + t->originator.n + t->entry_description.n + t->account.n +
-               t->name.n + t->individual_id.n + t->discretionary.n + t->check_serial.n + t->terminal_city.n +
-               t->terminal_state.n + t->reverses.n + t->retries.n + t->corrects.n + t->after_prenote.n +
-               t->metadata.n;
+    size_t n = TRANSFER_OVERHEAD_BYTES + transfer_texts_size(t);
     for (size_t i = 0; i < t->addenda_count; i++) {
         n += t->addenda[i].n + 4;
     }

@@ -208,31 +208,33 @@ static const char *convert_parsed(const struct shardgate_transfer *from, struct 
     return NULL;
 }
 
+/* Copy the fields that need no parsing. convert_parsed() and convert() do the others. */
+static void convert_plain(const struct shardgate_transfer *from, struct transfer *to)
+{
+#define COPY_TEXT(name) to->name = optional(from->name);
+#define COPY_JSON COPY_TEXT
+#define COPY_FLAG(name) to->name = from->name != 0;
+#define COPY_CENTS(name) to->name.n = from->name##_cents;
+#define COPY_TEXTS(name) to->name##_count = from->name##_count;
+#define COPY_ABA(name)
+#define COPY_DAY(name)
+#define COPY_SEC(name)
+#define COPY_SIDE(name)
+#define COPY_ACCOUNT_TYPE(name)
+#define COPY_PAYMENT_TYPE(name)
+#define FROM_API(copy, name) copy(name)
+#define FROM_JSON(copy, name)
+#define FROM_NODE(copy, name)
+#define FIELD(number, name, ID, type, max, source, ...) FROM_##source(COPY_##type, name)
+#include "proto/transfer.def"
+#undef FIELD
+}
+
 static const char *convert(const struct shardgate_transfer *from, struct arena *a, struct transfer *to,
                            char *why, size_t why_size)
 {
-    *to = (struct transfer){
-        .id = optional(from->id),
-        .originator = optional(from->originator),
-        .entry_description = optional(from->entry_description),
-        .account = optional(from->account),
-        .amount = {from->amount_cents},
-        .name = optional(from->name),
-        .individual_id = optional(from->individual_id),
-        .discretionary = optional(from->discretionary),
-        .check_serial = optional(from->check_serial),
-        .terminal_city = optional(from->terminal_city),
-        .terminal_state = optional(from->terminal_state),
-        .prenote = from->prenote != 0,
-        .same_day = from->same_day != 0,
-        .hold = from->hold != 0,
-        .reverses = optional(from->reverses),
-        .retries = optional(from->retries),
-        .corrects = optional(from->corrects),
-        .after_prenote = optional(from->after_prenote),
-        .metadata = optional(from->metadata),
-        .addenda_count = from->addenda_count,
-    };
+    *to = (struct transfer){.addenda = NULL};
+    convert_plain(from, to);
     if (from->addenda_count > TRANSFER_ADDENDA_MAX) {
         return "more addenda than a transfer can have";
     }

@@ -31,10 +31,7 @@ static int place_order(const void *a, const void *b)
 
 static size_t size_bound(const struct transfer *t)
 {
-    size_t n = TRANSFER_HEAD_BYTES + t->id.n + t->originator.n + t->entry_description.n + t->account.n +
-               t->name.n + t->individual_id.n + t->discretionary.n + t->check_serial.n + t->terminal_city.n +
-               t->terminal_state.n + t->reverses.n + t->retries.n + t->corrects.n + t->after_prenote.n +
-               t->metadata.n;
+    size_t n = TRANSFER_HEAD_BYTES + transfer_texts_size(t);
     for (size_t i = 0; i < t->addenda_count; i++) {
         size_t size = 4 + t->addenda[i].n;
         n += size > ADDENDA_BYTES_MIN ? size : ADDENDA_BYTES_MIN;

@@ -79,6 +79,10 @@ static bool take_value(struct json_plain *p, struct json_member *out)
         out->kind = JSON_KIND_WHOLE;
         return true;
     }
+    if (take_word(p, "null")) {
+        out->kind = JSON_KIND_NULL;
+        return true;
+    }
     out->kind = JSON_KIND_FLAG;
     out->flag = take_word(p, "true");
     return out->flag || take_word(p, "false");

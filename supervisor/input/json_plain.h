@@ -1,5 +1,5 @@
 /* The members of a JSON object as nearly every program writes them: texts of printable ASCII without escapes, whole
- * numbers, true and false. It takes a fifth of the library's time (scripts/bench web). What is written otherwise, or
+ * numbers, true, false and null. It takes a fifth of the library's time (scripts/bench web). What is written otherwise, or
  * is wrong, is left to the library, which also says what is wrong.
  *
  *   struct json_plain p = {.rest = object};
@@ -12,7 +12,7 @@
 
 struct json_t;
 
-enum json_kind { JSON_KIND_TEXT, JSON_KIND_WHOLE, JSON_KIND_FLAG, JSON_KIND_OTHER };
+enum json_kind { JSON_KIND_TEXT, JSON_KIND_WHOLE, JSON_KIND_FLAG, JSON_KIND_NULL, JSON_KIND_OTHER };
 
 struct json_member {
     struct span key;

@@ -9,6 +9,7 @@
 
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
+#include "proto/transfer_field.h"
 #include "shard/ach/format/form.h"
 #include "supervisor/base/json_size.h"
 #include "supervisor/input/json_plain.h"
@@ -49,238 +50,150 @@ static struct json_member member_of(const char *key, const json_t *value)
     } else if (json_is_boolean(value)) {
         m.kind = JSON_KIND_FLAG;
         m.flag = json_is_true(value);
+    } else if (json_is_null(value)) {
+        m.kind = JSON_KIND_NULL;
     }
     return m;
 }
 
-static bool text_value(struct reading *r, const char *key, const struct json_member *m, struct span *out)
+static bool expected(struct reading *r, const struct transfer_field_info *f, const char *what)
+{
+    return bad(r, "%s: %s is expected", f->name, what);
+}
+
+static bool read_text(struct reading *r, const struct transfer_field_info *f, const struct json_member *m,
+                      struct span *out)
 {
     if (m->kind != JSON_KIND_TEXT) {
-        return bad(r, "%s: a text in quotes is expected", key);
+        return expected(r, f, "a text in quotes");
     }
     *out = arena_dup(r->arena, m->text);
     return true;
 }
 
-static bool flag_value(struct reading *r, const char *key, const struct json_member *m, bool *out)
+static bool read_texts(struct reading *r, const struct transfer_field_info *f, const struct json_member *m)
 {
-    if (m->kind != JSON_KIND_FLAG) {
-        return bad(r, "%s: true or false is expected", key);
+    size_t count = json_array_size(m->value);
+    if (!json_is_array(m->value) || count > TRANSFER_ADDENDA_MAX) {
+        return bad(r, "%s: a list of at most %d texts is expected", f->name, TRANSFER_ADDENDA_MAX);
     }
-    *out = m->flag;
-    return true;
-}
-
-static bool aba_value(struct reading *r, const char *key, const struct json_member *m, struct aba *out)
-{
-    const char *why = "";
-
-    if (m->kind != JSON_KIND_TEXT) {
-        return bad(r, "%s: nine digits in quotes are expected (a number would lose leading zeros)", key);
-    }
-    return aba_parse(m->text, out, &why) == SG_OK || bad(r, "%s: %s", key, why);
-}
-
-static bool read_routing_number(struct reading *r, const struct json_member *m)
-{
-    r->item->transfer.routing_number.n = 0; /* It names its own, and not the default. */
-    return aba_value(r, "routing_number", m, &r->item->transfer.routing_number);
-}
-
-static bool read_rdfi(struct reading *r, const struct json_member *m)
-{
-    return aba_value(r, "rdfi", m, &r->item->transfer.rdfi);
-}
-
-static bool read_sec(struct reading *r, const struct json_member *m)
-{
-    struct span text = SPAN_NONE;
-    if (!text_value(r, "sec", m, &text)) {
-        return false;
-    }
-    r->item->transfer.sec = sec_parse(text);
-    return r->item->transfer.sec != SEC_NONE || bad(r, "sec: one of " SECS_TEXT " is expected");
-}
-
-static bool read_side(struct reading *r, const struct json_member *m)
-{
-    struct span text = SPAN_NONE;
-    if (!text_value(r, "side", m, &text)) {
-        return false;
-    }
-    r->item->transfer.side = side_parse(text);
-    return r->item->transfer.side != SIDE_NONE || bad(r, "side: credit or debit is expected");
-}
-
-static bool read_account_type(struct reading *r, const struct json_member *m)
-{
-    struct span text = SPAN_NONE;
-    if (!text_value(r, "account_type", m, &text)) {
-        return false;
-    }
-    r->item->transfer.account_type = account_type_parse(text);
-    return r->item->transfer.account_type != ACCOUNT_NONE ||
-           bad(r, "account_type: one of checking, savings, ledger, loan is expected");
-}
-
-static bool read_amount(struct reading *r, const struct json_member *m)
-{
-    if (m->kind != JSON_KIND_WHOLE) {
-        return bad(r, "amount: whole cents are expected, as a number without point or exponent");
-    }
-    r->item->transfer.amount.n = m->whole;
-    r->has_amount = true;
-    return true;
-}
-
-static bool read_payment_type(struct reading *r, const struct json_member *m)
-{
-    struct span text = SPAN_NONE;
-    if (!text_value(r, "payment_type", m, &text)) {
-        return false;
-    }
-    if (!span_is(text, "R") && !span_is(text, "S")) {
-        return bad(r, "payment_type: R or S is expected");
-    }
-    r->item->transfer.payment_type = span_is(text, "R") ? 'R' : 'S';
-    return true;
-}
-
-static bool read_addenda(struct reading *r, const struct json_member *m)
-{
-    struct transfer *t = &r->item->transfer;
-    size_t i;
-    json_t *line;
-
-    if (!json_is_array(m->value) || json_array_size(m->value) > TRANSFER_ADDENDA_MAX) {
-        return bad(r, "addenda: a list of at most %d texts is expected", TRANSFER_ADDENDA_MAX);
-    }
-    t->addenda_count = json_array_size(m->value);
-    t->addenda = arena_array(r->arena, t->addenda_count, sizeof *t->addenda);
-    json_array_foreach(m->value, i, line)
-    {
-        const struct json_member text = member_of("", line);
-        if (!text_value(r, "addenda", &text, &t->addenda[i])) {
+    struct span *texts = arena_array(r->arena, count, sizeof *texts);
+    for (size_t i = 0; i < count; i++) {
+        const struct json_member text = member_of("", json_array_get(m->value, i));
+        if (!read_text(r, f, &text, &texts[i])) {
             return false;
         }
     }
+    r->item->transfer.addenda = texts;
+    r->item->transfer.addenda_count = count;
     return true;
 }
 
-static bool read_prenote(struct reading *r, const struct json_member *m)
-{
-    return flag_value(r, "prenote", m, &r->item->transfer.prenote);
-}
-
-static bool read_hold(struct reading *r, const struct json_member *m)
-{
-    return flag_value(r, "hold", m, &r->item->transfer.hold);
-}
-
-static bool read_same_day(struct reading *r, const struct json_member *m)
-{
-    return flag_value(r, "same_day", m, &r->item->transfer.same_day);
-}
-
-static bool read_effective_date(struct reading *r, const struct json_member *m)
-{
-    struct span text = SPAN_NONE;
-    if (!text_value(r, "effective_date", m, &text)) {
-        return false;
-    }
-    return day_parse(text, &r->item->transfer.effective_date) == SG_OK ||
-           bad(r, "effective_date: a day like 2026-11-23 is expected");
-}
-
-static bool read_metadata(struct reading *r, const struct json_member *m)
+static bool read_json(struct reading *r, const struct json_member *m, struct span *out)
 {
     char *text = json_dumps(m->value, JSON_COMPACT | JSON_ENCODE_ANY);
     CHECK(text != NULL);
-    r->item->transfer.metadata = arena_dup(r->arena, span_str(text));
+    *out = arena_dup(r->arena, span_str(text));
     free(text); /* jansson's own allocator. */
     return true;
 }
 
+static bool read_aba(struct reading *r, const struct transfer_field_info *f, const struct json_member *m,
+                     struct aba *out)
+{
+    const char *why = "";
+    out->n = 0; /* A payment with a bad routing number is not for the default one. */
+    if (m->kind != JSON_KIND_TEXT) {
+        return bad(r, "%s: nine digits in quotes are expected (a number would lose leading zeros)", f->name);
+    }
+    return aba_parse(m->text, out, &why) == SG_OK || bad(r, "%s: %s", f->name, why);
+}
+
+static bool not_a_choice(struct reading *r, const struct transfer_field_info *f)
+{
+    bool is_pair = transfer_field_choice(f, 2) == NULL;
+    const char *text = arena_printf(r->arena, "%s%s", is_pair ? "" : "one of ", transfer_field_choice(f, 0));
+    for (size_t i = 1; transfer_field_choice(f, i) != NULL; i++) {
+        text = arena_printf(r->arena, "%s%s%s", text, is_pair ? " or " : ", ", transfer_field_choice(f, i));
+    }
+    return expected(r, f, text);
+}
+
+static bool read_choice(struct reading *r, const struct transfer_field_info *f, const struct json_member *m)
+{
+    struct transfer *t = &r->item->transfer;
+    if (m->kind != JSON_KIND_TEXT) {
+        return expected(r, f, "a text in quotes");
+    }
+    if (f->type == FIELD_TYPE_SEC) {
+        t->sec = sec_parse(m->text);
+    } else if (f->type == FIELD_TYPE_SIDE) {
+        t->side = side_parse(m->text);
+    } else if (f->type == FIELD_TYPE_ACCOUNT_TYPE) {
+        t->account_type = account_type_parse(m->text);
+    } else if (span_is(m->text, "R") || span_is(m->text, "S")) {
+        t->payment_type = (char)m->text.p[0];
+    }
+    return transfer_field_is_set(f, t) || not_a_choice(r, f);
+}
+
+static bool read_field(struct reading *r, const struct transfer_field_info *f, const struct json_member *m)
+{
+    void *at = transfer_field_at(f, &r->item->transfer);
+
+    /* A payment that was accepted with "metadata":null has that in its content, and must match when it is sent again. */
+    if (m->kind == JSON_KIND_NULL && f->type != FIELD_TYPE_JSON) {
+        return true;
+    }
+    switch (f->type) {
+    case FIELD_TYPE_TEXT:
+        return read_text(r, f, m, at);
+    case FIELD_TYPE_TEXTS:
+        return read_texts(r, f, m);
+    case FIELD_TYPE_JSON:
+        return read_json(r, m, at);
+    case FIELD_TYPE_ABA:
+        return read_aba(r, f, m, at);
+    case FIELD_TYPE_DAY:
+        return m->kind != JSON_KIND_TEXT
+                   ? expected(r, f, "a text in quotes")
+                   : day_parse(m->text, at) == SG_OK || expected(r, f, "a day like 2026-11-23");
+    case FIELD_TYPE_CENTS:
+        r->has_amount = true;
+        ((struct cents *)at)->n = m->whole;
+        return m->kind == JSON_KIND_WHOLE ||
+               bad(r, "%s: whole cents are expected, as a number without point or exponent", f->name);
+    case FIELD_TYPE_FLAG:
+        *(bool *)at = m->flag;
+        return m->kind == JSON_KIND_FLAG || expected(r, f, "true or false");
+    case FIELD_TYPE_SEC:
+    case FIELD_TYPE_SIDE:
+    case FIELD_TYPE_ACCOUNT_TYPE:
+    case FIELD_TYPE_PAYMENT_TYPE:
+        return read_choice(r, f, m);
+    case FIELD_TYPE_BYTES:
+    case FIELD_TYPE_U32:
+    case FIELD_TYPE_U64:
+        break;
+    }
+    check_failed(__FILE__, __LINE__, "an input field has a JSON form");
+}
+
 /* --- Keys ------------------------------------------------------------------------------- */
-
-/* A plain text has its place; the others have a function. */
-struct key {
-    const char *name;
-    size_t name_size;
-    size_t text_offset;
-    bool (*read)(struct reading *r, const struct json_member *m);
-};
-
-#define TEXT_KEY(field)                                                   \
-    {                                                                     \
-#field, sizeof #field - 1, offsetof(struct transfer, field), NULL \
-    }
-#define READ_KEY(field)                            \
-    {                                              \
-#field, sizeof #field - 1, 0, read_##field \
-    }
-static const struct key keys[] = {
-    TEXT_KEY(id),
-    READ_KEY(routing_number),
-    TEXT_KEY(originator),
-    READ_KEY(sec),
-    TEXT_KEY(entry_description),
-    READ_KEY(side),
-    READ_KEY(account_type),
-    READ_KEY(rdfi),
-    TEXT_KEY(account),
-    READ_KEY(amount),
-    TEXT_KEY(name),
-    TEXT_KEY(individual_id),
-    TEXT_KEY(discretionary),
-    TEXT_KEY(check_serial),
-    TEXT_KEY(terminal_city),
-    TEXT_KEY(terminal_state),
-    READ_KEY(payment_type),
-    READ_KEY(addenda),
-    READ_KEY(prenote),
-    READ_KEY(same_day),
-    READ_KEY(hold),
-    READ_KEY(effective_date),
-    TEXT_KEY(reverses),
-    TEXT_KEY(retries),
-    TEXT_KEY(corrects),
-    TEXT_KEY(after_prenote),
-    READ_KEY(metadata),
-};
-#undef TEXT_KEY
-#undef READ_KEY
-#define KEYS_COUNT (sizeof keys / sizeof keys[0])
 
 static bool unknown_key(struct reading *r, const char *name)
 {
-    const char *known[KEYS_COUNT];
-    const char *near;
+    const char *known[FIELD_END];
+    size_t count = 0;
 
-    for (size_t i = 0; i < KEYS_COUNT; i++) {
-        known[i] = keys[i].name;
+    for (size_t i = 0; i < transfer_fields_count; i++) {
+        if (transfer_fields[i].is_input) {
+            known[count++] = transfer_fields[i].name;
+        }
     }
-    near = words_nearest(name, known, KEYS_COUNT);
+    const char *near = words_nearest(name, known, count);
     return near != NULL ? bad(r, "unknown key %.64s: did you mean %s?", name, near)
                         : bad(r, "unknown key %.64s: leave it out, or put it into metadata", name);
-}
-
-/* KEYS_COUNT: there is none of that name. */
-static size_t find_key(struct span name)
-{
-    size_t i = 0;
-    while (i < KEYS_COUNT && (keys[i].name_size != name.n || memcmp(keys[i].name, name.p, name.n) != 0)) {
-        i++;
-    }
-    return i;
-}
-
-static bool read_key(struct reading *r, const struct key *key, const struct json_member *m)
-{
-    return key->read != NULL
-               ? key->read(r, m)
-               : text_value(r, key->name, m,
-                            (struct span *)(void *)((char *)&r->item->transfer + key->text_offset));
 }
 
 /* false: it is for the library, which says what is wrong, if anything is. */
@@ -289,14 +202,13 @@ static bool read_plain(struct reading *r, struct span object)
     struct json_plain p = {.rest = object};
     struct json_member m;
     uint64_t seen = 0;
-    CHECK_STATIC(KEYS_COUNT <= 64, "a bit for each");
+    CHECK_STATIC(FIELD_END <= 64, "a bit for each");
     while (json_plain_next(&p, &m)) {
-        size_t i = find_key(m.key);
-        if (i == KEYS_COUNT || (seen >> i & 1) != 0 || keys[i].read == read_metadata ||
-            !read_key(r, &keys[i], &m)) {
+        const struct transfer_field_info *f = transfer_field_find(m.key);
+        if (f == NULL || (seen >> f->field & 1) != 0 || f->type == FIELD_TYPE_JSON || !read_field(r, f, &m)) {
             return false;
         }
-        seen |= UINT64_C(1) << i;
+        seen |= UINT64_C(1) << f->field;
     }
     return p.is_whole;
 }
@@ -314,8 +226,8 @@ static bool read_object(struct reading *r, const json_t *object)
     json_object_foreach((json_t *)(uintptr_t)object, name, value)
     {
         const struct json_member m = member_of(name, value);
-        size_t i = find_key(m.key);
-        if (i == KEYS_COUNT ? !unknown_key(r, name) : !read_key(r, &keys[i], &m)) {
+        const struct transfer_field_info *f = transfer_field_find(m.key);
+        if (f == NULL ? !unknown_key(r, name) : !read_field(r, f, &m)) {
             return false;
         }
     }
@@ -355,18 +267,6 @@ static bool not_json(struct reading *r, const json_error_t *error)
     default:
         return bad(r, "this is not JSON (column %d)", error->column);
     }
-}
-
-const char *transfer_json_key(struct span reason)
-{
-    for (size_t i = 0; i < KEYS_COUNT; i++) {
-        size_t n = strlen(keys[i].name);
-        if (reason.n > n && memcmp(reason.p, keys[i].name, n) == 0 &&
-            (reason.p[n] == ' ' || reason.p[n] == ':')) {
-            return keys[i].name;
-        }
-    }
-    return NULL;
 }
 
 void transfer_json_read(struct span object, const struct transfer_usual *usual, struct arena *a,

@@ -53,7 +53,5 @@ bool transfer_json_next(struct json_split *split, struct aba routing_number, str
 /* One object (json_split.h finds them) into item->transfer or item->reason. */
 void transfer_json_read(struct span object, const struct transfer_usual *usual, struct arena *a,
                         struct transfer_item *item);
-/* Which of its keys a reason is about, by its first word; NULL: none, or several. For reasons of nodes, too. */
-const char *transfer_json_key(struct span reason);
 
 #endif

@@ -4,54 +4,14 @@
 #include <string.h>
 
 #include "proto/base/fault.h"
+#include "proto/transfer_field.h"
 #include "shard/ach/calendar/calendar.h"
 #include "shard/ach/inbound/inbound.h"
 #include "shard/ach/format/reason.h"
 #include "shard/ach/format/text.h"
 #include "shard/state/inbound/returns.h"
 
-/* What a reversal, and a retry, has of its original. */
-struct taken {
-    const char *key;
-    size_t at;
-    size_t size;   /* Of a number; 0: a text. */
-    bool is_fixed; /* What it says itself must be the same. */
-};
-#define NUMBER(member, fixed)                                                                     \
-    {                                                                                             \
-#member, offsetof(struct transfer, member), sizeof(((struct transfer *)0)->member), fixed \
-    }
-#define TEXT(member, fixed)                                  \
-    {                                                        \
-#member, offsetof(struct transfer, member), 0, fixed \
-    }
-static const struct taken taken[] = {
-    TEXT(originator, true),      NUMBER(sec, true),          NUMBER(account_type, true),
-    NUMBER(rdfi, true),          NUMBER(amount, true),       TEXT(account, true),
-    TEXT(name, false),           TEXT(individual_id, false), NUMBER(payment_type, false),
-    TEXT(discretionary, false),  TEXT(check_serial, false),  TEXT(terminal_city, false),
-    TEXT(terminal_state, false),
-};
-#undef NUMBER
-#undef TEXT
-#define TAKEN_COUNT (sizeof taken / sizeof taken[0])
 #define NOBODY "no payment of this id was accepted for this routing number"
-
-static bool says(const struct taken *k, const struct transfer *t)
-{
-    static const uint8_t zeros[sizeof(struct span)];
-    const char *at = (const char *)t + k->at;
-    return k->size == 0 ? ((const struct span *)(const void *)at)->n > 0 : memcmp(at, zeros, k->size) != 0;
-}
-
-static bool says_the_same(const struct taken *k, const struct transfer *a, const struct transfer *b)
-{
-    const char *x = (const char *)a + k->at;
-    const char *y = (const char *)b + k->at;
-    return k->size == 0
-               ? span_eq(*(const struct span *)(const void *)x, *(const struct span *)(const void *)y)
-               : memcmp(x, y, k->size) == 0;
-}
 
 static bool is_retry(const struct transfer *t)
 {
@@ -68,24 +28,25 @@ static bool is_correction(const struct transfer *t)
     return t->corrects.n > 0;
 }
 
-/* Of a correction only these are sure to be the original's: the bank may have changed the others. */
-static bool is_fixed(const struct taken *k, const struct transfer *t)
+/* Return the first field in which t differs from its original though it must not, or FIELD_NONE. A field that either
+ * leaves out or has encrypted is not compared. A field in clear is reported before one that may be encrypted, so that the
+ * reason is the same with and without a key. */
+static enum transfer_field different_field(const struct transfer *t, const struct transfer *original)
 {
-    bool is_kept = strcmp(k->key, "originator") == 0 || strcmp(k->key, "sec") == 0;
-    return is_correction(t) ? is_kept : k->is_fixed;
-}
-
-/* The key in which t is not what its original is; NULL: none. What either leaves out, or has
- * encrypted, is not compared. */
-static const char *different_key(const struct transfer *t, const struct transfer *original)
-{
-    for (size_t i = 0; i < TAKEN_COUNT; i++) {
-        const struct taken *k = &taken[i];
-        if (is_fixed(k, t) && says(k, t) && says(k, original) && !says_the_same(k, t, original)) {
-            return k->key;
+    unsigned must_equal = is_correction(t) ? FIELD_KEPT : FIELD_FIXED;
+    enum transfer_field found = FIELD_NONE;
+    for (size_t i = 0; i < transfer_fields_count; i++) {
+        const struct transfer_field_info *f = &transfer_fields[i];
+        if ((f->flags & must_equal) == 0 || !transfer_field_is_set(f, t) ||
+            !transfer_field_is_set(f, original) || transfer_field_equals(f, t, original)) {
+            continue;
         }
+        if ((f->flags & FIELD_ENCRYPTED) == 0) {
+            return f->field;
+        }
+        found = found == FIELD_NONE ? f->field : found;
     }
-    return (t->side == original->side) == !is_reversal(t) ? NULL : "side";
+    return found != FIELD_NONE || (t->side == original->side) == !is_reversal(t) ? found : FIELD_SIDE;
 }
 
 /* Can anything of this kind come back unpaid, or be taken back? */
@@ -121,28 +82,28 @@ static const char *kind_fault(const struct transfer *t, const struct transfer *o
 static const char *content_fault(const struct transfer *t, const struct transfer *original, struct arena *a)
 {
     const char *fault = kind_fault(t, original);
-    const char *key = different_key(t, original);
+    enum transfer_field field = different_field(t, original);
     if (fault != NULL) {
         return arena_printf(a, "%s: %s", transfer_original_key(t), fault);
     }
-    if (key == NULL) {
+    if (field == FIELD_NONE) {
         return NULL;
     }
     return arena_printf(a,
-                        strcmp(key, "side") != 0 ? "%s: it is that of the transfer named in %s: leave it out"
-                        : is_reversal(t) ? "%s: a reversal goes the other way than the payment named in %s"
-                                         : "%s: it is that of the transfer named in %s",
-                        key, transfer_original_key(t));
+                        field != FIELD_SIDE ? "%s: it is that of the transfer named in %s: leave it out"
+                        : is_reversal(t)    ? "%s: a reversal goes the other way than the payment named in %s"
+                                            : "%s: it is that of the transfer named in %s",
+                        transfer_field_name(field), transfer_original_key(t));
 }
 
 /* --- By the leader ----------------------------------------------------------------------- */
 
 static void take_rest(struct transfer *t, const struct transfer *from)
 {
-    for (size_t i = 0; i < TAKEN_COUNT; i++) {
-        size_t size = taken[i].size == 0 ? sizeof(struct span) : taken[i].size;
-        if (!says(&taken[i], t)) {
-            memcpy((char *)t + taken[i].at, (const char *)from + taken[i].at, size);
+    for (size_t i = 0; i < transfer_fields_count; i++) {
+        const struct transfer_field_info *f = &transfer_fields[i];
+        if ((f->flags & FIELD_INHERITED) != 0 && !transfer_field_is_set(f, t)) {
+            memcpy(transfer_field_at(f, t), transfer_field_in(f, from), f->size);
         }
     }
 }

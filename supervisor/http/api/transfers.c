@@ -27,7 +27,6 @@ struct posted {
 static void give_one(struct http_visit *v, struct posted *p, json_t *row)
 {
     const struct result *r = &p->all.results[0];
-    const char *key = transfer_json_key(r->reason);
     struct http_problem problem = {
         .status = 422, .code = "rejected", .title = "the payment was not accepted", .more = row};
     char text[HTTP_DETAIL_SIZE];
@@ -42,8 +41,6 @@ static void give_one(struct http_visit *v, struct posted *p, json_t *row)
     } else if (r->verdict == REJECTED && reason_begins(r->reason, REASON_ID_USED)) {
         problem = (struct http_problem){
             .status = 409, .code = "conflict", .title = "the id has another payment", .more = row};
-    } else if (r->verdict == REJECTED && key != NULL) {
-        CHECK(json_object_set_new(row, "field", json_string(key)) == 0);
     } else if (r->verdict == REFUSED) {
         problem = (struct http_problem){
             .status = 403, .code = "refused", .title = "nothing was done with it", .more = row};

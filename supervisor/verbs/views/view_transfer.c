@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/transfer_field.h"
 #include "supervisor/base/shell.h"
 #include "supervisor/verbs/views/view_parts.h"
 #include "proto/traceparent.h"
@@ -34,67 +35,81 @@ enum sg_err view_content(const struct view *v, const struct transfer_row *row, s
     return err == SG_OK || err == SG_NOKEY ? SG_OK : SG_CORRUPT;
 }
 
-static void add_optional(const struct view *v, json_t *o, const struct transfer *t)
+static json_t *view_texts(const struct span *texts, size_t count)
 {
+    json_t *list = json_array();
+    for (size_t i = 0; i < count; i++) {
+        view_append(list, view_text(texts[i]));
+    }
+    return list;
+}
+
+static json_t *view_value(const struct transfer_field_info *f, const struct transfer *t)
+{
+    const void *at = transfer_field_in(f, t);
+    char aba[ABA_TEXT_SIZE];
     char day[DAY_TEXT_SIZE];
 
-    if (t->individual_id.n > 0) {
-        view_add(o, "individual_id", view_text(t->individual_id));
+    switch (f->type) {
+    case FIELD_TYPE_TEXT:
+        return view_text(*(const struct span *)at);
+    case FIELD_TYPE_TEXTS:
+        return view_texts(t->addenda, t->addenda_count);
+    case FIELD_TYPE_JSON: {
+        const struct span *text = at;
+        json_t *value = json_loadb((const char *)text->p, text->n, JSON_DECODE_ANY, NULL);
+        return value == NULL ? view_text(*text) : value;
     }
-    if (t->check_serial.n > 0) {
-        view_add(o, "check_serial", view_text(t->check_serial));
+    case FIELD_TYPE_ABA:
+        return json_string(aba_text(*(const struct aba *)at, aba));
+    case FIELD_TYPE_DAY:
+        return json_string(day_text(*(const struct day *)at, day));
+    case FIELD_TYPE_CENTS:
+        return json_integer(((const struct cents *)at)->n);
+    case FIELD_TYPE_FLAG:
+        return json_boolean(*(const bool *)at);
+    case FIELD_TYPE_SEC:
+        return json_string(sec_name(t->sec));
+    case FIELD_TYPE_SIDE:
+        return json_string(side_name(t->side));
+    case FIELD_TYPE_ACCOUNT_TYPE:
+        return json_string(account_type_name(t->account_type));
+    case FIELD_TYPE_PAYMENT_TYPE:
+        return view_text(span_of(at, 1));
+    case FIELD_TYPE_BYTES:
+    case FIELD_TYPE_U32:
+    case FIELD_TYPE_U64:
+        break;
     }
-    if (t->terminal_city.n > 0) {
-        view_add(o, "terminal_city", view_text(t->terminal_city));
-        view_add(o, "terminal_state", view_text(t->terminal_state));
-    }
-    if (t->discretionary.n > 0) {
-        view_add(o, "discretionary", view_text(t->discretionary));
-    }
-    if (t->payment_type != 0) {
-        view_add(o, "payment_type", view_text(span_of(&t->payment_type, 1)));
-    }
-    if (t->prenote) {
-        view_add(o, "prenote", json_true());
-    }
-    if (t->hold) {
-        view_add(o, "hold", json_true());
-    }
-    if (t->same_day) {
-        view_add(o, "same_day", json_true());
-    }
-    if (!day_is_none(t->effective_date)) {
-        view_add(o, "effective_date", json_string(day_text(t->effective_date, day)));
-    }
-    if (t->reverses.n > 0) {
-        view_add(o, "reverses", view_text(t->reverses));
-    }
-    if (t->retries.n > 0) {
-        view_add(o, "retries", view_text(t->retries));
-    }
-    if (t->corrects.n > 0) {
-        view_add(o, "corrects", view_text(t->corrects));
-    }
-    if (t->after_prenote.n > 0) {
-        view_add(o, "after_prenote", view_text(t->after_prenote));
+    check_failed(__FILE__, __LINE__, "an input field has a JSON form");
+}
+
+/* Add the fields that were submitted, after id and routing_number. */
+static void add_fields(const struct view *v, json_t *o, const struct transfer *t)
+{
+    bool is_clear = t->cipher.n == 0;
+    /* The addenda of a class that is passed on are whole records, with names and accounts. */
+    bool shows_addenda = is_clear && (v->reveal || !sec_is_passed(t->sec));
+
+    for (size_t i = 0; i < transfer_fields_count; i++) {
+        const struct transfer_field_info *f = &transfer_fields[i];
+        if (!f->is_input || f->field <= FIELD_ROUTING_NUMBER ||
+            (f->field == FIELD_ADDENDA && !shows_addenda)) {
+            continue;
+        }
+        if (f->field == FIELD_ACCOUNT) {
+            view_add(o, f->name, view_account(t->account, v->reveal && is_clear));
+        } else if (f->field == FIELD_NAME && !is_clear) {
+            view_add(o, f->name, json_string(MASK));
+        } else if ((f->flags & FIELD_REQUIRED) != 0 || transfer_field_is_set(f, t)) {
+            view_add(o, f->name, view_value(f, t));
+        }
     }
     if (t->dishonors != 0) {
         view_add(o, "dishonors", view_number(t->dishonors));
     }
-    if (t->cipher.n > 0) {
+    if (!is_clear) {
         view_add(o, "encrypted_with", json_integer(transfer_key(t)));
-    }
-    /* Whole records tell names and accounts. */
-    if (t->addenda_count > 0 && t->cipher.n == 0 && (v->reveal || !sec_is_passed(t->sec))) {
-        json_t *list = json_array();
-        for (size_t i = 0; i < t->addenda_count; i++) {
-            view_append(list, view_text(t->addenda[i]));
-        }
-        view_add(o, "addenda", list);
-    }
-    if (t->metadata.n > 0) {
-        json_t *metadata = json_loadb((const char *)t->metadata.p, t->metadata.n, JSON_DECODE_ANY, NULL);
-        view_add(o, "metadata", metadata == NULL ? view_text(t->metadata) : metadata);
     }
 }
 
@@ -153,16 +168,7 @@ json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, 
     view_add(o, "seq", view_number(row->seq));
     view_add(o, "index", view_number(row->index));
     view_add(o, "accepted_at", view_time(row->accepted_ms));
-    view_add(o, "originator", view_text(t->originator));
-    view_add(o, "sec", json_string(sec_name(t->sec)));
-    view_add(o, "entry_description", view_text(t->entry_description));
-    view_add(o, "side", json_string(side_name(t->side)));
-    view_add(o, "account_type", json_string(account_type_name(t->account_type)));
-    view_add(o, "rdfi", json_string(aba_text(t->rdfi, aba)));
-    view_add(o, "account", view_account(t->account, v->reveal && t->cipher.n == 0));
-    view_add(o, "amount", json_integer(t->amount.n));
-    view_add(o, "name", view_text(t->cipher.n == 0 ? t->name : span_str(MASK)));
-    add_optional(v, o, t);
+    add_fields(v, o, t);
     if (row->prenote.n > 0) {
         view_add(o, "after_prenote", view_text(row->prenote));
     }

@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/transfer_field.h"
 #include "supervisor/input/json_split.h"
 #include "supervisor/input/transfer_json.h"
 
@@ -187,6 +188,68 @@ static void left_out_keys_have_defaults(void **state)
     release(&p);
 }
 
+static void assert_same_content(const char *text, const char *other)
+{
+    struct parsed p[2];
+    struct bytes encoded[2] = {BYTES_NONE, BYTES_NONE};
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(parse(&p[i], i == 0 ? text : other, SHARD), SG_OK);
+        assert_reason(text, &p[i].list.items[0], "");
+        transfer_encode(&p[i].list.items[0].transfer, &encoded[i]);
+        release(&p[i]);
+    }
+    assert_true(span_eq(span_bytes(&encoded[0]), span_bytes(&encoded[1])));
+    bytes_release(&encoded[0]);
+    bytes_release(&encoded[1]);
+}
+
+static void null_means_absent(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < transfer_fields_count; i++) {
+        const struct transfer_field_info *f = &transfer_fields[i];
+        char text[512];
+        if (!f->is_input || (f->flags & FIELD_REQUIRED) != 0 || f->field == FIELD_METADATA) {
+            continue;
+        }
+        (void)snprintf(text, sizeof text, WITH("\"%s\":null"), f->name);
+        assert_same_content(text, GOOD("a"));
+        (void)snprintf(text, sizeof text, WITH("\"%s\":null,\"metadata\":{}"), f->name);
+        assert_same_content(text, WITH("\"metadata\":{}"));
+    }
+    assert_same_content(WITH("\"routing_number\":null"), GOOD("a"));
+    assert_same_content("{\"id\":\"b\",\"reverses\":\"a\",\"amount\":null,\"name\":null}",
+                        "{\"id\":\"b\",\"reverses\":\"a\"}");
+}
+
+/* Earlier versions stored it, and the same payment must have the same content when it is sent again. */
+static void null_metadata_is_content(void **state)
+{
+    struct parsed p;
+    (void)state;
+    assert_int_equal(parse(&p, WITH("\"metadata\":null"), SHARD), SG_OK);
+    assert_true(span_is(p.list.items[0].transfer.metadata, "null"));
+    release(&p);
+}
+
+static void the_examples_of_required_fields_make_a_payment(void **state)
+{
+    struct bytes text = BYTES_NONE;
+    struct parsed p;
+    (void)state;
+    for (size_t i = 0; i < transfer_fields_count; i++) {
+        const struct transfer_field_info *f = &transfer_fields[i];
+        if ((f->flags & FIELD_REQUIRED) != 0) {
+            bytes_printf(&text, "%c\"%s\":%s", text.n == 0 ? '{' : ',', f->name, f->example);
+        }
+    }
+    bytes_printf(&text, "}");
+    assert_int_equal(parse(&p, (const char *)text.p, 0), SG_OK);
+    assert_reason("examples", &p.list.items[0], "");
+    release(&p);
+    bytes_release(&text);
+}
+
 static void bad_transfers_say_why(void **state)
 {
     static const struct {
@@ -208,7 +271,8 @@ static void bad_transfers_say_why(void **state)
         {"no amount", "{\"id\":\"a\"," REST "}", "amount is missing"},
         {"no id", "{\"amount\":100," REST "}", "id is missing"},
         {"a number for a text", WITH("\"individual_id\":5"), "individual_id: a text in quotes"},
-        {"nothing for a text", WITH("\"individual_id\":null"), "individual_id: a text in quotes"},
+        {"null for a required field", "{\"id\":\"a\",\"amount\":null," REST "}", "amount is missing"},
+        {"null for an unknown key", WITH("\"colour\":null"), "unknown key colour"},
         {"a number for a routing number", WITH("\"routing_number\":231380104"), "nine digits in quotes"},
         {"a wrong check digit", WITH("\"routing_number\":\"231380105\""), "check digit"},
         {"a word for a flag", WITH("\"prenote\":\"yes\""), "true or false"},
@@ -424,6 +488,9 @@ int main(void)
         cmocka_unit_test(all_keys),
         cmocka_unit_test(keys_of_some),
         cmocka_unit_test(left_out_keys_have_defaults),
+        cmocka_unit_test(null_means_absent),
+        cmocka_unit_test(null_metadata_is_content),
+        cmocka_unit_test(the_examples_of_required_fields_make_a_payment),
         cmocka_unit_test(bad_transfers_say_why),
         cmocka_unit_test(values_for_choices),
         cmocka_unit_test(a_routing_number_is_needed),
