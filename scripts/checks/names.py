@@ -111,6 +111,8 @@ def check_tests(name, text, tests, words):
 def check_code(name, text, names):
     for number, line in enumerate(text.split("\n"), 1):
         for target in DOCUMENT.findall(line):
+            if name.startswith("scripts/reference/"):  # These print pages of docs/reference, which link to the pages above.
+                target = target.removeprefix("../")
             if target not in names and "docs/" + target not in names:
                 yield name, number, f"{target}: no such document"
 
