@@ -13,7 +13,7 @@ import re
 KNOWN = """
 shard/ach/build/passed.c shard/ach/rules/validate.c
 
-supervisor/achgateway/api/gateway.c supervisor/achgateway/api/gateway_again.c supervisor/achgateway/api/gateway_files.c
+supervisor/achgateway/api/gateway.c supervisor/achgateway/api/gateway_triggers.c supervisor/achgateway/api/gateway_files.c
 supervisor/achgateway/api/gateway_shards.c supervisor/achgateway/api/gateway_waiting.c supervisor/http/api/events.c
 supervisor/http/api/files.c supervisor/http/api/health.c supervisor/http/api/taking.c supervisor/http/api/transfers.c
 supervisor/http/api/verbs.c supervisor/http/http.c supervisor/http/pages/pages.c supervisor/http/pages/pages_ask.c

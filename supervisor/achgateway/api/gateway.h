@@ -25,12 +25,12 @@ void http_gateway_shards(struct http_visit *v);
 void http_gateway_mappings(struct http_visit *v);
 void http_gateway_mapping(struct http_visit *v);
 void http_gateway_map(struct http_visit *v);
-void http_gateway_close(struct http_visit *v);
 
 /* gateway_waiting.c: files that are in none of ours yet. */
 void http_gateway_waiting(struct http_visit *v);
 
-/* gateway_again.c: what its jobs do, at once. */
+/* gateway_triggers.c */
+void http_gateway_close(struct http_visit *v);
 void http_gateway_look(struct http_visit *v);
 void http_gateway_tell(struct http_visit *v);
 

@@ -1,6 +1,8 @@
-/* What clients of achgateway ask its jobs to do at once: PUT /trigger-inbound, and PUT .../file-uploaded, by which they
- * are told once more of a file. */
+/* The routes by which clients of achgateway trigger work at once: PUT /trigger-inbound, PUT /trigger-cutoff, and
+ * PUT .../file-uploaded, which sends a file's events again. */
+#include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "supervisor/achgateway/api/gateway.h"
 #include "supervisor/http/http.h"
@@ -154,4 +156,117 @@ void http_gateway_tell(struct http_visit *v)
     const struct request r = {
         .kind = REQUEST_FILES_SHOW, .routing_number = shard.routing_number, .args = &file, .args_count = 1};
     http_ask(v, &r, on_file, 0);
+}
+
+/* --- A cut-off --------------------------------------------------------------------------------------- */
+
+/* Several of their shards may be streams of one routing number, which is closed once. */
+struct closing {
+    struct gateway_shard shards[GATEWAY_SHARDS_MAX];
+    size_t count, open_count;
+    json_t *results; /* A name: null, or what went wrong. */
+    bool has_failed;
+};
+
+static void release(void *work)
+{
+    json_decref(((struct closing *)work)->results);
+}
+
+static void note(struct closing *c, const char *name, struct span error)
+{
+    c->has_failed |= error.n > 0;
+    view_add(c->results, name, error.n == 0 ? json_null() : view_text(error));
+}
+
+static void close_end(struct http_visit *v, const struct closing *c)
+{
+    if (c->open_count == 0) {
+        http_give_json(v, c->has_failed ? 400 : 200, json_pack("{s:O}", "shards", c->results));
+    }
+}
+
+static void on_closed(struct http_visit *v, const struct reply *r, size_t number)
+{
+    struct closing *c = v->work;
+    json_t *o = r->err == SG_OK ? json_loadb((const char *)r->json.p, r->json.n, 0, NULL) : NULL;
+    bool waits = json_is_string(json_object_get(o, "proposal"));
+    struct span error = r->err != SG_OK ? r->text
+                        : waits ? span_str("nothing is closed yet: a second person must approve it, see "
+                                           "'shardgate proposals list'")
+                                : SPAN_NONE;
+    error = r->err != SG_OK && error.n == 0 ? span_str(sg_err_text(r->err)) : error;
+    for (size_t i = 0; i < c->count; i++) {
+        if (c->shards[i].routing_number.n == c->shards[number].routing_number.n) {
+            note(c, c->shards[i].name, error);
+        }
+    }
+    json_decref(o);
+    c->open_count--;
+    close_end(v, c);
+}
+
+static bool is_first_to_close(const struct closing *c, size_t at)
+{
+    for (size_t i = 0; i < at; i++) {
+        if (c->shards[i].routing_number.n == c->shards[at].routing_number.n) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void take_names(struct http_visit *v, struct closing *c, const json_t *names)
+{
+    size_t i;
+    const json_t *one;
+    json_array_foreach(names, i, one)
+    {
+        const char *name = json_string_value(one);
+        if (name == NULL) {
+            continue;
+        }
+        if (gateway_shard(http_options_of(v)->gateway, span_str(name), &c->shards[c->count])) {
+            c->count++;
+        } else {
+            char why[NAME_SIZE_MAX + 20];
+            (void)snprintf(why, sizeof why, "unknown shard %.*s", NAME_SIZE_MAX, name);
+            note(c, name, span_str(why));
+        }
+    }
+}
+
+void http_gateway_close(struct http_visit *v)
+{
+    struct span body = span_bytes(&v->x->body);
+    struct closing *c = arena_alloc(&v->arena, sizeof *c);
+    json_t *o = json_loadb((const char *)body.p, body.n, 0, NULL);
+    const json_t *names = json_object_get(o, "shardNames");
+    size_t count = json_array_size(names);
+
+    c->results = json_object();
+    v->work = c;
+    v->release = release;
+    if (count == 0 || count > GATEWAY_SHARDS_MAX) {
+        json_decref(o);
+        http_fail(v, SG_INVALID, "an object with shardNames is expected, a list of 1 to %d names",
+                  GATEWAY_SHARDS_MAX);
+        return;
+    }
+    take_names(v, c, names);
+    json_decref(o);
+    for (size_t i = 0; i < c->count; i++) {
+        c->open_count += is_first_to_close(c, i) ? 1 : 0;
+    }
+    struct request_arg reason = {span_str("reason"), span_str("trigger-cutoff")};
+    for (size_t i = 0; i < c->count; i++) {
+        const struct request r = {.kind = REQUEST_WINDOWS_CLOSE,
+                                  .routing_number = c->shards[i].routing_number,
+                                  .args = &reason,
+                                  .args_count = 1};
+        if (is_first_to_close(c, i)) {
+            http_ask(v, &r, on_closed, i);
+        }
+    }
+    close_end(v, c);
 }
