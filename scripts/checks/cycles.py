@@ -3,11 +3,15 @@
 File A depends on file B when A names a function that B defines, either to call it
 or to take its address. A call inside a header's macro or inline function counts for
 each file that uses the macro or function. Calls through a function pointer do not
-count for the caller, so a callback breaks a cycle.
+count for the caller, so a callback breaks a cycle. Neither do the rows of a .def
+table, because each file that includes one expands only some of its columns.
 """
 
 import collections
 import re
+from collections.abc import Iterator
+
+Graph = dict[str, dict[str, dict[str, str]]]
 
 # Cycles that remain to be cut, one a paragraph. A paragraph may lose files but never gain one.
 KNOWN = """
@@ -47,27 +51,29 @@ NAME = re.compile(r"(?:\.|->|\b(?:struct|enum|union|goto)\s+)\w+|\b([A-Za-z_]\w*
 CALL = re.compile(r"(?<![\w.>])(\w+)\(")
 
 
-def is_variable(name, code):
+def is_variable(name: str, code: str) -> bool:
     """Whether code has a variable, parameter or member with this name."""
     declaration = re.compile(rf"\b(?!return\b|else\b)\w+ \**{name}(?:[,;)\[]| =)|->{name}\b")
     return any(declaration.search(line) for line in code.split("\n") if name in line)
 
 
-def dependencies(codes):
+def dependencies(codes: dict[str, str]) -> Graph:
     """Map each .c file to {other file: {function it uses there: name by which it gets there}}.
 
     codes maps paths to source text without comments and strings."""
-    home, defined, expansions = {}, {}, collections.defaultdict(set)
+    home: dict[str, str] = {}
+    defined: dict[str, set[str]] = {}
+    expansions: dict[str, set[str]] = collections.defaultdict(set)
     for path, code in codes.items():
         functions = FUNCTION.findall(code)
         if path.endswith(".c"):
             defined[path] = {name for _, name, _ in functions}
             home.update((name, path) for static, name, _ in functions if not static)
-        else:
+        elif path.endswith(".h"):
             for name, body in [function[1:] for function in functions] + MACRO.findall(code):
                 expansions[name].update(CALL.findall(body))
 
-    graph = {}
+    graph: Graph = {}
     for path, own in defined.items():
         used = {name: name for name in set(NAME.findall(codes[path])) - own}
         pending = sorted(used.keys() & expansions.keys())
@@ -83,9 +89,10 @@ def dependencies(codes):
     return graph
 
 
-def paths_from(start, graph):
+def paths_from(start: str, graph: Graph) -> dict[str, str]:
     """Map each file reachable from start to its predecessor on a shortest path."""
-    before, queue = {}, collections.deque([start])
+    before: dict[str, str] = {}
+    queue = collections.deque([start])
     while queue:
         path = queue.popleft()
         for other in sorted(graph[path]):
@@ -95,7 +102,7 @@ def paths_from(start, graph):
     return before
 
 
-def tangles(graph):
+def tangles(graph: Graph) -> Iterator[tuple[tuple[str, ...], list[str]]]:
     """Yield (files that all reach each other, the shortest cycle among them)."""
     reach = {path: paths_from(path, graph) for path in graph}
     for group in sorted({tuple(sorted(other for other in reach[path] if path in reach[other])) for path in graph} - {()}):
@@ -108,7 +115,7 @@ def tangles(graph):
         yield group, min(cycles, key=len)
 
 
-def check(codes):
+def check(codes: dict[str, str]) -> Iterator[tuple[str, int, str]]:
     """Yield (path, line, text) for each edge of the shortest cycle of each tangle."""
     graph = dependencies(codes)
     known = [set(paragraph.split()) for paragraph in KNOWN.split("\n\n")]

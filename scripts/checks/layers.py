@@ -355,13 +355,13 @@ def check_unused(texts):
     for text in texts.values():
         used.update(match.group(2) for match in INCLUDE.finditer(text))
     for name in texts:
-        if name.endswith(".h") and "/include/" not in name and name not in used:
+        if name.endswith((".h", ".def")) and "/include/" not in name and name not in used:
             yield name, 1, "no file includes this header"
 
 
 def main():
     root = source.root_argument()
-    names = [n for n in source.files(root, [".c", ".h"]) if layer_of(n) is not None
+    names = [n for n in source.files(root, [".c", ".h", ".def"]) if layer_of(n) is not None
              or n.startswith("tests/") and not n.startswith(("tests/install/", "tests/compat/"))]
     known = set(names)
     problems, users, texts, codes = [], {}, {}, {}

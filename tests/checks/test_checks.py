@@ -41,6 +41,8 @@ LAYERS = [
     ("an include in a comment is none", {"storage/x.c": '/*\n#include "shard/b.h"\n*/\n'}, None),
     ("a path that is not from the root", {"proto/x.c": '#include "limits.h"\n'},
      "write includes from the root of the repository"),
+    ("a table is included like a header", {"proto/x.c": '#include "proto/x.def"\n', "proto/x.def": "ROW(a)\n"}, None),
+    ("a table of a layer to the right", {"proto/x.c": '#include "shard/x.def"\n', "shard/x.def": "ROW(a)\n"}, "only to the left"),
     ("a header that does not exist", {"proto/x.c": '#include "proto/nowhere.h"\n'}, "no such file"),
     ("ACH code that knows the store", {"shard/ach/x.c": '#include "storage/kv.h"\n', "storage/kv.h":
                                        header("storage/kv.h")}, "ach/ is pure"),
