@@ -102,6 +102,7 @@ static inline void queue_push(struct job_queue *q, struct writer_job *job)
 static inline struct writer_job *queue_pop(struct job_queue *q)
 {
     struct writer_job *job = q->head;
+    CHECK(job != NULL);
     q->head = job->next;
     if (q->head == NULL) {
         q->tail = NULL;

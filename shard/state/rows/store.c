@@ -295,7 +295,7 @@ enum sg_err store_fold_content(struct rows *r, const struct fold_row *fold, stru
 {
     struct state_key key = key_number(TABLE_TRANSFERS, fold->seq);
     struct arena a = ARENA_INIT;
-    struct transfer_row row;
+    struct transfer_row row = {.encoded = SPAN_NONE};
     *out = fold->content;
     if (!digest_is_none(out)) {
         return SG_OK;
