@@ -4,6 +4,7 @@
 #include "proto/base/mem.h"
 #include "shard/ports/poster.h"
 #include "shard/state/files/receipt.h"
+#include "shard/state/rows/event_refs.h"
 
 /* Where the leader is with one receiver. */
 struct hook_walk {
@@ -36,6 +37,7 @@ struct hook_job {
     uint64_t passed;
     struct hook_row row;
     struct hook_events found;
+    struct event_refs *refs; /* One for each event in found. */
     const struct keyring *keys;
     /* Of found, which then is one event: what it says of files, as far as was read. */
     struct receipt *receipts;
@@ -229,6 +231,8 @@ static void job_read(struct work *work)
     }
     if (j->err == SG_OK && j->hook->form == HOOK_FORM_ACHGATEWAY) {
         j->err = find_receipts(j, &r.rows);
+    } else if (j->err == SG_OK) {
+        j->err = state_event_refs(&r.rows, j->found.events, j->found.count, &j->arena, &j->refs);
     }
     duty_read_end(&r);
 }
@@ -239,6 +243,7 @@ static void send(struct hook_job *j)
                             .routing_number = {(uint32_t)j->group},
                             .events = j->found.events,
                             .events_count = j->found.count,
+.refs = j->refs,
                             .receipt = j->receipts_count > 0 ? &j->receipts[j->sent_count] : NULL,
                             .done = on_answer};
     poster_send(j->env->poster, &j->post);

@@ -15,9 +15,9 @@
 /* --- What it says --------------------------------------------------------------------------------- */
 
 /* Its id is that of the event wherever it comes from: to fold by. */
-static json_t *event_json(const struct event_row *e, const char *aba)
+static json_t *event_json(const struct event_row *e, const struct event_refs *refs, const char *aba)
 {
-    json_t *o = view_event(e);
+    json_t *o = view_event(e, refs);
     view_add(o, "id", json_sprintf("%s-%llu", aba, (unsigned long long)e->cursor));
     return o;
 }
@@ -70,7 +70,7 @@ void letter_write(const struct post *p, const char *node, struct bytes *out)
     json_t *list = json_array();
     (void)aba_text(p->routing_number, aba);
     for (size_t i = 0; i < p->events_count; i++) {
-        view_append(list, event_json(&p->events[i], aba));
+        view_append(list, event_json(&p->events[i], &p->refs[i], aba));
     }
     for (size_t i = 0; i < p->questions_count; i++) {
         const struct post_question *q = &p->questions[i];

@@ -14,12 +14,15 @@
 #include "shard/ach/format/parse.h"
 #include "shard/shard.h"
 #include "shard/state/inbound/returns.h"
+#include "shard/state/rows/event_refs.h"
+#include "supervisor/base/sight.h"
 
 /* Where to read from, and how to say why not. */
 struct view {
     struct rows *rows; /* A read transaction on the shard's group. */
     struct aba routing_number;
     bool reveal;
+    const struct sight *sight; /* Limits the audit trail to the caller's routing numbers; NULL: no limit. */
     size_t limit;     /* Rows; 0: LIST_ROWS_DEFAULT. */
     const char *node; /* Name of the node that answers; NULL: none (offline). */
     uint64_t term;    /* The one this replica has stored, when there are no live figures; 0: unknown. */
@@ -124,8 +127,8 @@ MUST_USE enum sg_err view_entry_find(struct view *v, uint64_t file, struct span 
 /* events: {"v":1,"events":[{"cursor","time","kind","subject","text","index"}],"next":CURSOR,"more","last":CURSOR}:
  * last is that of the newest there is. Cursors have no gaps. */
 json_t *view_events(struct view *v, uint64_t after);
-/* One event, as the list has it. */
-json_t *view_event(const struct event_row *e);
+/* Return one event as the list has it, with the payments that it is about. */
+json_t *view_event(const struct event_row *e, const struct event_refs *refs);
 /* A payment that is being screened, with its account in full: for the program that screens it. */
 json_t *view_question(const struct transfer *t, uint64_t seq, uint64_t index, int64_t accepted_ms);
 /* webhooks list: {"v":1,"webhooks":[{"name","state","cursor","behind","taken","taken_at",

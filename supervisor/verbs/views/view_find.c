@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "shard/ach/rules/validate.h"
 #include "supervisor/verbs/views/view_parts.h"
 
 /* Up to so many digits and nothing else. */
@@ -89,16 +88,10 @@ static enum sg_err add_rows(struct view *v, struct page *page, const struct tran
 /* Of 15 digits the first eight are those of the ODFI that the file was made with. */
 static enum sg_err is_of_odfi(struct view *v, const struct file_row *f, uint64_t trace, bool *out)
 {
-    struct arena a = ARENA_INIT;
-    struct settings s;
-    char odfi[9];
-    uint64_t prefix = trace / ((uint64_t)TRACE_SEQUENCE_MAX + 1);
-    enum sg_err err = state_settings_at(v->rows, f->seal.settings_version, 0, &a, &s);
-    if (err == SG_OK) {
-        ach_odfi(&s.shard, odfi);
-        *out = prefix == 0 || prefix == strtoull(odfi, NULL, 10);
-    }
-    arena_release(&a);
+    uint32_t sequence = (uint32_t)(trace % ((uint64_t)TRACE_SEQUENCE_MAX + 1));
+    uint64_t whole = 0;
+    enum sg_err err = state_trace_number(v->rows, &f->seal, sequence, &whole);
+    *out = err == SG_OK && (trace == sequence || trace == whole);
     return err;
 }
 

@@ -3,7 +3,28 @@
 #include "shard/state/rows/event.h"
 #include "supervisor/verbs/views/view_parts.h"
 
-json_t *view_event(const struct event_row *e)
+static void add_refs(json_t *o, const struct event_refs *refs)
+{
+    if (refs->transfer_id.n > 0) {
+        view_add(o, "transfer_id", view_text(refs->transfer_id));
+    }
+    if (refs->trace_number != 0) {
+        view_add(o, "trace_number", view_trace_number(refs->trace_number));
+    }
+    if (refs->first_seq != 0) {
+        view_add(o, "first_seq", view_number(refs->first_seq));
+        view_add(o, "last_seq", view_number(refs->last_seq));
+    }
+    if (refs->file != 0) {
+        view_add(o, "file", view_number(refs->file));
+    }
+    if (refs->first_trace != 0) {
+        view_add(o, "first_trace_number", view_trace_number(refs->first_trace));
+        view_add(o, "last_trace_number", view_trace_number(refs->last_trace));
+    }
+}
+
+json_t *view_event(const struct event_row *e, const struct event_refs *refs)
 {
     struct bytes text = BYTES_NONE;
     event_sentence(e, &text);
@@ -22,6 +43,7 @@ json_t *view_event(const struct event_row *e)
         }
     }
     view_add(o, "fields", fields);
+    add_refs(o, refs);
     bytes_release(&text);
     return o;
 }

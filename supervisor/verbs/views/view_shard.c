@@ -29,8 +29,9 @@ json_t *view_hash(struct view *v)
 json_t *view_events(struct view *v, uint64_t after)
 {
     struct arena a = ARENA_INIT;
-    struct event_row *rows;
-    size_t count;
+    struct event_row *rows = NULL;
+    struct event_refs *refs = NULL;
+    size_t count = 0;
     json_t *list;
     struct page page = {.after = after, .rows_max = view_limit(v)};
     struct counters_row counters = {.next_event = 1};
@@ -39,6 +40,7 @@ json_t *view_events(struct view *v, uint64_t after)
     if (err == SG_OK || err == SG_NOTFOUND) {
         err = state_events_page(v->rows, &page, &a, &rows, &count);
     }
+    err = err == SG_OK ? state_event_refs(v->rows, rows, count, &a, &refs) : err;
     if (err != SG_OK) {
         (void)view_fail(v, err, "the events cannot be read");
         arena_release(&a);
@@ -46,7 +48,7 @@ json_t *view_events(struct view *v, uint64_t after)
     }
     list = json_array();
     for (size_t i = 0; i < count; i++) {
-        view_append(list, view_event(&rows[i]));
+        view_append(list, view_event(&rows[i], &refs[i]));
     }
     arena_release(&a);
     json_t *answer = view_page("events", list, page.next, page.more);

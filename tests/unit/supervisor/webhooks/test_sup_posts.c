@@ -23,6 +23,7 @@
 
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
+#include "shard/state/rows/event_refs.h"
 #include "supervisor/webhooks/letter.h"
 #include "supervisor/webhooks/posts.h"
 #include "supervisor/net/uv_loop.h"
@@ -233,11 +234,13 @@ static struct post post_to(const struct hook_way *to)
                                        .subject = span_str("F \"1\""),
                                        .text = span_str("attempt 3 by n1")};
     }
+    static const struct event_refs no_refs[2];
     return (struct post){.to = to,
                          .routing_number = {231380104},
                          .left_ms = 2000,
                          .events = events,
                          .events_count = 2,
+                         .refs = no_refs,
                          .done = on_done};
 }
 
