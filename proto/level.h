@@ -183,6 +183,9 @@
 /* A return counts for the rates only if its debit did. */
 #define LEVEL_RATES_SENT 3u
 
+/* Every node limits its answers to what the caller may see. */
+#define LEVEL_CALLERS 3u
+
 /* The first program that speaks a level, "0.2.0"; NULL: not known to this one. */
 const char *level_program(uint32_t level);
 

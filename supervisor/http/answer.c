@@ -164,8 +164,9 @@ void http_give_problem(struct http_visit *v, const struct http_problem *p, const
 
 static void fail(struct http_visit *v, enum sg_err err, const char *text)
 {
-    const struct http_problem p = {
-        .status = status_of(err), .code = sg_err_name(err), .title = sg_err_text(err)};
+    /* A type has one title (RFC 9457), and "refused" covers missing rights as well as safety checks. */
+    const char *title = err == SG_REFUSED ? "not allowed" : sg_err_text(err);
+    const struct http_problem p = {.status = status_of(err), .code = sg_err_name(err), .title = title};
     http_give_problem(v, &p, text);
 }
 

@@ -209,6 +209,81 @@ def test_two_persons_for_one_act():
         c.hashes_equal(A)
 
 
+def test_lists_are_filtered_for_a_limited_user():
+    with Cluster(count=4, tls=True) as c:
+        governed(c, ("other", "read"))
+        token_of(c, "service/other")
+        c.init("--certificate", "user/dave")
+        c.run("users", "add", "dave", "--roles", "read,release,audit,operate,configure", "--routing-numbers", A)
+        c.run("users", "add", "bob", "--roles", "admin")
+        secret, token = token_of(c, "user/dave")
+        moves = {}
+        for aba in (A, B):
+            holders = {r["node"] for r in c.ask("shards", "show", aba)["replicas"]}
+            spare = next(n.name for n in c.nodes if n.name not in holders)
+            moves[aba] = c.ask("replica", "add", aba, spare, "--force", "--no-wait")["operation"]
+        c.apply("four_eyes: [release, users]\n")
+        waiting(c, c.run("users", "add", "eve", "--roles", "read"))
+        for aba in (A, B):
+            c.run("shards", "hold", aba, "--reason", "a test")
+            waiting(c, c.run("shards", "release", aba))
+
+        def rows(words, key, column):
+            done = c.run(*words.split(), "-o", "json", user="dave")
+            for other in (B, "service/other", "user/bob", "user/eve"):
+                check(other not in done.stdout + done.stderr, f"{words} shows {other}: {done.stdout}")
+            return {row[column] for row in json.loads(done.stdout)[key]}
+
+        for words, key in (("shards list", "shards"), ("shards top", "shards"), ("op list", "operations"), ("audit list", "records")):
+            same(rows(words, key, "routing_number"), {A}, words)
+        check(B not in c.run("windows", "next", user="dave").stdout, "windows next shows another routing number")
+        same({name.partition("-")[0] for name in rows("proposals list", "proposals", "id")}, {A}, "proposals list")
+        same(rows("endpoints list", "endpoints", "name"), {f"bank-{A}"}, "endpoints list")
+        same(rows("users list", "users", "name") | rows("services list", "users", "name"), {"user/dave"}, "users and services")
+        same(rows("tokens list", "tokens", "id"), {token}, "tokens list")
+        same(rows("nodes list", "nodes", "replicas"), {None}, "the number of replicas on each node")
+        c.run("op", "show", moves[A], user="dave")
+        c.run("op", "show", moves[B], user="dave", status=1)
+        check("this is about the whole cluster" in c.run("status", user="dave", status=4).stderr, "the reason for refusing status")
+        # Naming the user's own routing number opens nothing else.
+        number = kinds(ROOT)
+        port = Port(c.nodes[0], tls=stranger(c))
+        port.ask(number["REQUEST_LOGIN"], token=secret)
+        for kind in ("STATUS", "EXPORT", "APPLY", "AUDIT_EXPORT", "NODES_LOG", "DRAIN"):
+            error, text = port.ask(number[f"REQUEST_{kind}"], A)
+            check(error == "refused" and "the whole cluster" in text, f"{kind} with a routing number: {error} {text}")
+        same(port.ask(number["REQUEST_OP_CANCEL"], A, operation=moves[B])[0], "notfound", "canceling another shard's operation")
+        port.close()
+
+
+def test_one_admin_takes_access_away_and_two_give_it():
+    with Cluster(tls=True) as c:
+        governed(c, ("pay", "submit"), ("old", "read"))
+        for name in ("bob", "carol"):
+            c.init("--certificate", f"user/{name}")
+            c.run("users", "add", name, "--roles", "admin")
+        secret, token = token_of(c, "service/pay")
+        c.apply("four_eyes: [users]\n")
+        earlier = waiting(c, c.run("services", "add", "pay", "--roles", "submit,read"))
+        c.run("tokens", "revoke", token)
+        port = Port(c.nodes[0], tls=stranger(c))
+        same(port.ask(kinds(ROOT)["REQUEST_LOGIN"], token=secret)[0], "refused", "the revoked token")
+        port.close()
+        c.run("services", "disable", "pay")
+        c.run("services", "remove", "old")
+        c.run("users", "disable", "carol")
+        c.run("status", user="carol", status=4)
+        same([(u["name"], u["disabled"]) for u in c.ask("services", "list")["users"]], [("service/pay", True)], "the services")
+        check(c.cli("proposals", "approve", earlier, user="bob").returncode != 0, "an older proposal enabled the service again")
+        # The rule cannot be made to lapse.
+        for verb in ("disable", "remove"):
+            check("nobody could approve" in c.run("users", verb, "bob", status=1).stderr, f"{verb} the second of two admins")
+        back = waiting(c, c.run("users", "add", "carol", "--roles", "admin"))
+        c.run("status", user="carol", status=4)
+        c.run("proposals", "approve", back, user="bob")
+        c.run("status", user="carol")
+
+
 def test_a_return_is_sent_back_by_two():
     with Cluster(tls=True) as c:
         bank = Bank(c, A)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "proto/base/logger.h"
+#include "proto/level.h"
 #include "proto/settings/token.h"
 #include "proto/traceparent.h"
 #include "supervisor/catalog/rows.h"
@@ -55,12 +56,11 @@ static bool has(const struct call *c, enum verb_right right)
     return (c->roles & (1u << right | 1u << RIGHT_ADMIN)) != 0;
 }
 
-/* Somebody for some routing numbers only may ask about those, and about nothing else. */
-static bool is_his(const struct user_settings *u, struct aba routing_number)
+static bool has_routing_number(const struct user_settings *u, struct aba routing_number)
 {
     char aba[ABA_TEXT_SIZE];
-    bool is_named = u->routing_numbers_count == 0;
-    for (size_t i = 0; i < u->routing_numbers_count && routing_number.n != 0; i++) {
+    bool is_named = false;
+    for (size_t i = 0; i < u->routing_numbers_count; i++) {
         is_named = is_named || span_is(u->routing_numbers[i], aba_text(routing_number, aba));
     }
     return is_named;
@@ -119,7 +119,7 @@ bool rights_have(struct call *c, enum verb_right right)
     return false;
 }
 
-void rights_sight(const struct call *c, struct rights_sight *out)
+void rights_sight(const struct call *c, struct sight *out)
 {
     struct known_caller k;
     out->is_all = is_free(c);
@@ -133,15 +133,6 @@ void rights_sight(const struct call *c, struct rights_sight *out)
         enum sg_err err = aba_parse(k.user->routing_numbers[i], &out->only[out->count], NULL);
         out->count += err == SG_OK ? 1 : 0;
     }
-}
-
-bool rights_see(const struct rights_sight *s, struct aba routing_number)
-{
-    bool is_seen = s->is_all;
-    for (size_t i = 0; i < s->count && !is_seen; i++) {
-        is_seen = s->only[i].n == routing_number.n;
-    }
-    return is_seen;
 }
 
 /* Who he is and what he may, as this node's catalog has it. */
@@ -159,6 +150,75 @@ static void recognise(struct call *c, struct known_caller *k)
     c->four_eyes |= c->node->model == NULL ? 0 : c->node->model->cluster.four_eyes;
 }
 
+/* What a user who is limited to routing numbers may do with a verb. */
+enum verb_scope {
+    SCOPE_CLUSTER, /* Nothing, whichever routing number the request names. */
+    SCOPE_SHARD,   /* Use it on one of those routing numbers. */
+    SCOPE_LIST     /* Also use it without a routing number: the answer is filtered by rights_sight(). */
+};
+
+static enum verb_scope scope_of(const struct verb_facts *f)
+{
+    switch ((unsigned)f->kind) {
+    case REQUEST_SHARDS_LIST:
+    case REQUEST_NODES_LIST:
+    case REQUEST_LEADERS:
+    case REQUEST_OP_LIST:
+    case REQUEST_OP_SHOW:
+    case REQUEST_ENDPOINTS_LIST:
+    case REQUEST_AUDIT_LIST:
+    case REQUEST_PROPOSALS_LIST:
+    case REQUEST_USERS_LIST:
+    case REQUEST_TOKENS_LIST:
+        return SCOPE_LIST;
+    case REQUEST_SHARDS_PIN:
+    case REQUEST_SHARDS_UNPIN:
+    case REQUEST_SHARDS_PREFER:
+    case REQUEST_SHARDS_PROMOTE:
+    case REQUEST_SHARDS_DEMOTE:
+    case REQUEST_SHARDS_CREATE:
+    case REQUEST_SHARDS_RETIRE:
+    case REQUEST_REPLICA_ADD:
+    case REQUEST_REPLICA_REMOVE:
+    case REQUEST_REPLICA_MOVE:
+    case REQUEST_BACKUP_RESTORE:
+    case REQUEST_OP_CANCEL:
+        return SCOPE_SHARD;
+    default:
+        break;
+    }
+    bool is_on_shard = f->where == VERB_LEADER || f->where == VERB_REPLICA || f->where == VERB_THERE ||
+                       f->where == VERB_EITHER;
+    return is_on_shard ? SCOPE_SHARD : SCOPE_CLUSTER;
+}
+
+/* Check the request of a user who is limited to routing numbers. Return false if c has been answered. */
+static bool is_in_scope(struct call *c, const struct known_caller *k)
+{
+    const struct verb_facts *facts = &c->node->options.verbs[c->request.kind].facts;
+    enum verb_scope scope = scope_of(facts);
+    bool is_named = c->request.routing_number.n != 0;
+    /* Another node may answer, and one of an earlier version would not filter. */
+    bool is_filtered = facts->where == VERB_NODE || facts->where == VERB_ITSELF ||
+                       c->node->model->level.level >= LEVEL_CALLERS;
+    const char *why = NULL;
+
+    if (scope == SCOPE_CLUSTER) {
+        why = "this is about the whole cluster";
+    } else if (is_named && !has_routing_number(k->user, c->request.routing_number)) {
+        why = "this is none of them";
+    } else if (!is_named && scope == SCOPE_SHARD) {
+        why = "the request names none";
+    } else if (scope == SCOPE_LIST && !is_filtered && (!is_named || facts->where == VERB_AUDIT)) {
+        why = "this list is filtered only after 'shardgate upgrade finalize'";
+    }
+    if (why != NULL) {
+        note(c, "another routing number");
+        call_fail(c, SG_REFUSED, "%s may ask about some routing numbers only, and %s", k->name, why);
+    }
+    return why == NULL;
+}
+
 static bool judge(struct call *c, const struct known_caller *k)
 {
     enum verb_right needed = c->node->options.verbs[c->request.kind].facts.right;
@@ -173,11 +233,7 @@ static bool judge(struct call *c, const struct known_caller *k)
         if (!rights_have(c, needed)) {
             return false;
         }
-        if (k->user != NULL && !is_his(k->user, c->request.routing_number) &&
-            c->request.kind != REQUEST_SHARDS_LIST) { /* Which lists his own: rights_see(). */
-            note(c, "another routing number");
-            call_fail(c, SG_REFUSED, "%s may ask about some routing numbers only, and this is none of them",
-                      k->name);
+        if (k->user != NULL && k->user->routing_numbers_count > 0 && !is_in_scope(c, k)) {
             return false;
         }
     }

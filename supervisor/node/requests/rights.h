@@ -6,6 +6,7 @@
 #ifndef SUPERVISOR_NODE_REQUESTS_RIGHTS_H
 #define SUPERVISOR_NODE_REQUESTS_RIGHTS_H
 
+#include "supervisor/base/sight.h"
 #include "supervisor/node/requests/call.h"
 
 /* By the catalog's users: without any, who is let in may do everything. c->request is decoded.
@@ -15,14 +16,8 @@ bool rights_allow(struct call *c);
  * been answered so. On the call's lane. */
 bool rights_have(struct call *c, enum verb_right right);
 
-/* Which routing numbers the caller, who was let in, may ask about, for lists of them. On lane 0. */
-struct rights_sight {
-    bool is_all;
-    struct aba only[USER_SHARDS_MAX];
-    size_t count;
-};
-void rights_sight(const struct call *c, struct rights_sight *out);
-bool rights_see(const struct rights_sight *s, struct aba routing_number);
+/* Find the routing numbers that an authorized caller may see. Call on lane 0. */
+void rights_sight(const struct call *c, struct sight *out);
 
 /* Who asks, on the way from node to node. Spans are c's. */
 void rights_pass_on(const struct call *c, struct message_forward *f);

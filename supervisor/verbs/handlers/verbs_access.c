@@ -7,6 +7,7 @@
 
 #include "proto/settings/token.h"
 #include "supervisor/catalog/rows.h"
+#include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/verbs.h"
 
@@ -39,17 +40,26 @@ static json_t *token_json(const struct call *c, const struct token_settings *t)
                      day_text(t->last, last), "expired", today > t->last.n);
 }
 
+/* Return the caller's name if the caller is limited to routing numbers and so sees only their own rows. */
+static struct span only_name(const struct call *c)
+{
+    struct sight sight;
+    rights_sight(c, &sight);
+    return sight.is_all ? SPAN_NONE : span_str(c->name);
+}
+
 /* All, or those whose name begins with the argument "kind" ("user/"). */
 void verb_users_list(struct call *c, struct lane_slot *slot)
 {
     const struct cluster_settings *all = &c->node->model->cluster;
     struct span kind = request_arg(&c->request, "kind");
+    struct span only = only_name(c);
     json_t *list = json_array();
 
     (void)slot;
     for (size_t i = 0; i < all->users_count; i++) {
         struct span name = all->users[i].name;
-        if (name.n >= kind.n && span_eq(span_of(name.p, kind.n), kind)) {
+        if ((only.n == 0 || span_eq(name, only)) && name.n >= kind.n && span_eq(span_of(name.p, kind.n), kind)) {
             view_append(list, user_json(&all->users[i]));
         }
     }
@@ -102,7 +112,7 @@ void verb_users_show(struct call *c, struct lane_slot *slot)
 void verb_tokens_list(struct call *c, struct lane_slot *slot)
 {
     (void)slot;
-    call_document(c, json_pack("{s:i,s:o}", "v", 1, "tokens", tokens_json(c, SPAN_NONE)));
+    call_document(c, json_pack("{s:i,s:o}", "v", 1, "tokens", tokens_json(c, only_name(c))));
 }
 
 /* --- Changes ---------------------------------------------------------------------------------- */
@@ -170,6 +180,13 @@ void verb_users_add(struct call *c, struct lane_slot *slot)
     change_user(c, &u);
 }
 
+/* Let one admin take access away without a second one. The catalog still refuses a change that would leave fewer
+ * than two approvers, so four eyes cannot lapse this way. */
+static void waive_second_admin(struct call *c)
+{
+    c->four_eyes &= ~(1u << EYES_USERS);
+}
+
 void verb_users_disable(struct call *c, struct lane_slot *slot)
 {
     const struct user_settings *u = named_user(c);
@@ -178,6 +195,7 @@ void verb_users_disable(struct call *c, struct lane_slot *slot)
         struct user_settings off = *u;
         arena_reset(&c->exec.arena); /* It may be tried many times. */
         off.disabled = true;
+        waive_second_admin(c);
         change_user(c, &off);
     }
 }
@@ -189,6 +207,7 @@ static void take_away(struct call *c, enum catalog_kind kind)
     enum sg_err err = catalog_plan_removal(c->node->model, kind, request_arg(&c->request, "name"),
                                            &c->exec.arena, &c->exec.plan, why, sizeof why);
     if (err == SG_OK) {
+        waive_second_admin(c);
         plan_carry_out(c);
     } else if (!call_done_before(c, err, why)) {
         call_fail(c, err, "%s", why);

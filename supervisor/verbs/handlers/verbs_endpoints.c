@@ -134,12 +134,15 @@ static void gpg_json(const struct gpg_settings *s, json_t *o)
     view_add(o, "sign_with", view_text(s->sign_with));
 }
 
-/* How many shards use each endpoint, by its place in the model. */
-static size_t *count_shards(const struct cluster_settings *c, struct arena *a)
+/* Count the shards in sight that use each endpoint, by the endpoint's place in the model. */
+static size_t *count_shards(const struct cluster_settings *c, const struct sight *sight, struct arena *a)
 {
     size_t *counts = arena_array(a, c->endpoints_count + 1, sizeof *counts); /* The last: of none. */
     for (size_t i = 0; i < c->shards_count; i++) {
         struct span streams[STREAMS_MAX];
+        if (!sight_has(sight, c->shards[i].routing_number)) {
+            continue;
+        }
         counts[catalog_find(c->endpoints, c->endpoints_count, sizeof *c->endpoints, c->shards[i].endpoint)]++;
         for (size_t k = stream_endpoints(&c->shards[i], streams); k-- > 0;) {
             counts[catalog_find(c->endpoints, c->endpoints_count, sizeof *c->endpoints, streams[k])]++;
@@ -169,37 +172,46 @@ static struct bank *bank_of(const struct node *n)
     return n->options.lanes[0].bank;
 }
 
+static json_t *row_json(const struct node *n, const struct endpoint_settings *e, size_t shards_count,
+                        const struct sight *sight)
+{
+    struct bank_report report;
+    bool is_known = bank_report(bank_of(n), e, &report);
+    if (!sight->is_all) {
+        report.failures_count = 0; /* Their texts may name the files of other routing numbers. */
+    }
+    json_t *o = settings_json(e, shards_count);
+    CHECK(json_object_update_new(o, node_json(n, is_known ? &report : NULL)) == 0);
+    return o;
+}
+
 void verb_endpoints_list(struct call *c, struct lane_slot *slot)
 {
     const struct node *n = c->node;
     const struct cluster_settings *all = &n->model->cluster;
-    json_t *list = json_array();
     struct arena a = ARENA_INIT;
+    struct sight sight;
     uint64_t from;
     uint64_t limit;
+    uint64_t seen_count = 0;
 
     (void)slot;
     if (!call_number(c, "from", 0, &from) || !call_number(c, "limit", LIST_ROWS_DEFAULT, &limit)) {
-        json_decref(list);
         return;
     }
-    size_t *shards = count_shards(all, &a);
-    uint64_t end = limit < ENDPOINT_ROWS_MAX ? limit : ENDPOINT_ROWS_MAX;
-    end =
-        from < all->endpoints_count && end < all->endpoints_count - from ? from + end : all->endpoints_count;
-    for (size_t i = (size_t)from; i < end; i++) {
-        const struct endpoint_settings *e = &all->endpoints[i];
-        struct bank_report report;
-        bool is_known = bank_report(bank_of(n), e, &report);
-        json_t *o = settings_json(e, shards[i]);
-        json_t *own = node_json(n, is_known ? &report : NULL);
-        CHECK(json_object_update(o, own) == 0);
-        json_decref(own);
-        view_append(list, o);
+    rights_sight(c, &sight);
+    size_t *shards = count_shards(all, &sight, &a);
+    json_t *list = json_array();
+    limit = limit < ENDPOINT_ROWS_MAX ? limit : ENDPOINT_ROWS_MAX;
+    for (size_t i = 0; i < all->endpoints_count; i++) {
+        if ((sight.is_all || shards[i] > 0) && seen_count++ >= from && json_array_size(list) < limit) {
+            view_append(list, row_json(n, &all->endpoints[i], shards[i], &sight));
+        }
     }
+    uint64_t end = from < seen_count ? from + json_array_size(list) : seen_count;
     arena_release(&a);
     call_document(c, json_pack("{s:i,s:s,s:o,s:I,s:b}", "v", 1, "answered_by", n->self->name, "endpoints",
-                               list, "next", (json_int_t)end, "more", end < all->endpoints_count));
+                               list, "next", (json_int_t)end, "more", end < seen_count));
 }
 
 /* The endpoint that the request names; NULL: the call has been answered. */
@@ -228,7 +240,7 @@ static void answer(struct call *c, const struct endpoint_settings *e)
     struct arena a = ARENA_INIT;
     struct bank_report report;
     bool is_known = bank_report(bank_of(n), e, &report);
-    size_t *shards = count_shards(&n->model->cluster, &a);
+    size_t *shards = count_shards(&n->model->cluster, &(struct sight){.is_all = true}, &a);
     size_t at =
         catalog_find(n->model->cluster.endpoints, n->model->cluster.endpoints_count, sizeof *e, e->name);
     json_t *o = settings_json(e, shards[at]);

@@ -47,8 +47,10 @@ void verb_op_list(struct call *c, struct lane_slot *slot)
 {
     const struct catalog_model *m = c->node->model;
     json_t *list = json_array();
+    struct sight sight;
 
     (void)slot;
+    rights_sight(c, &sight);
     arena_reset(&c->exec.arena);
     const struct operation_settings **all = arena_array(&c->exec.arena, m->operations_count, sizeof *all);
     for (size_t i = 0; i < m->operations_count; i++) {
@@ -58,7 +60,9 @@ void verb_op_list(struct call *c, struct lane_slot *slot)
         qsort(all, m->operations_count, sizeof *all, newest_first);
     }
     for (size_t i = 0; i < m->operations_count; i++) {
-        view_append(list, operation_json(c->node, all[i]));
+        if (sight_has(&sight, all[i]->routing_number)) {
+view_append(list, operation_json(c->node, all[i]));
+}
     }
     call_document(c, json_pack("{s:i,s:o}", "v", 1, "operations", list));
 }
@@ -69,11 +73,13 @@ void verb_op_show(struct call *c, struct lane_slot *slot)
     struct span name = request_arg(&c->request, "operation");
     struct aba shard = c->request.routing_number; /* 0: of any. */
     char text[NAME_SIZE_MAX + 1];
+    struct sight sight;
 
     (void)slot;
+    rights_sight(c, &sight);
     for (size_t i = 0; i < m->operations_count; i++) {
         bool is_meant = shard.n == 0 || shard.n == m->operations[i].routing_number.n;
-        if (is_meant && span_eq(m->operations[i].name, name)) {
+        if (is_meant && sight_has(&sight, m->operations[i].routing_number) && span_eq(m->operations[i].name, name)) {
             json_t *o = operation_json(c->node, &m->operations[i]);
             const struct catalog_shard *s = catalog_model_shard(m, m->operations[i].routing_number);
             if (m->operations[i].kind == OPERATION_RESTORE && s != NULL) { /* Who is given the backup. */
@@ -232,8 +238,14 @@ void verb_op_cancel(struct call *c, struct lane_slot *slot)
     const struct operation_settings *o = find_operation(c->node->model, name);
     bool keeps_node = o != NULL && o->kind == OPERATION_LEAVE; /* That two may have wanted out. */
     char why[512];
+    struct sight sight;
 
     (void)slot;
+    rights_sight(c, &sight);
+    if (!sight.is_all && (o == NULL || !sight_has(&sight, o->routing_number))) {
+        call_fail(c, SG_NOTFOUND, "there is no such operation: 'shardgate op list' shows them");
+        return;
+    }
     /* What it takes to have a node come or go, it takes to undo that. */
     if (o != NULL && operation_is_of_node(o->kind) && !rights_have(c, RIGHT_CONFIGURE)) {
         return;

@@ -131,8 +131,13 @@ void verb_proposals_list(struct call *c, struct lane_slot *slot)
     }
     const struct catalog_model *m = c->node->model;
     json_t *list = json_array();
+    struct sight sight;
+
+    rights_sight(c, &sight);
     for (size_t i = 0; i < m->proposals_count; i++) {
+        if (sight.is_all || span_is(m->proposals[i].by, c->name)) {
         view_append(list, proposal_json(c, &m->proposals[i]));
+}
     }
     call_document(c, json_pack("{s:i,s:o}", "v", 1, "proposals", list));
 }

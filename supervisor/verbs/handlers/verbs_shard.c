@@ -6,6 +6,7 @@
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
 #include "proto/level.h"
+#include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/table.h"
 #include "supervisor/verbs/verbs.h"
@@ -36,6 +37,7 @@ struct shard_read {
     struct call_view v;
     struct view_args args;
     struct live live;
+    struct sight sight; /* For a read of the audit trail. */
     struct bytes reply; /* Encoded. */
 };
 
@@ -164,6 +166,9 @@ static void read_start(struct call *c, struct lane_slot *s)
     if (s != NULL) {
         live_copy(&f->live, s->shard);
         f->args.live = &f->live.status;
+    } else {
+        rights_sight(c, &f->sight);
+        f->v.view.sight = &f->sight;
     }
     f->call = c;
     f->work = (struct work){.run = read_run, .done = read_done};

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "supervisor/node/control/steer.h"
+#include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/status/summary.h"
 #include "supervisor/verbs/verbs.h"
@@ -245,12 +246,19 @@ static void leaders_done(struct call *c, const struct summary *s)
 {
     const struct node *n = c->node;
     json_t *list = json_array();
+    struct sight sight;
+    size_t seen_count = 0;
 
-    add_guests(n, list);
+    rights_sight(c, &sight);
+    if (sight.is_all) {
+        add_guests(n, list);
+    }
     for (size_t i = 0; i < s->shards_count; i++) {
         const struct shard_summary *one = &s->shards[i];
         char aba[ABA_TEXT_SIZE];
-        if (one->leader != n->self->id) {
+        bool is_seen = sight_has(&sight, (struct aba){(uint32_t)one->group});
+        seen_count += is_seen;
+        if (!is_seen || one->leader != n->self->id) {
             continue;
         }
         json_t *row = group_json(n, aba_text((struct aba){(uint32_t)one->group}, aba), one->voters, one->fit,
@@ -271,7 +279,7 @@ static void leaders_done(struct call *c, const struct summary *s)
     bool is_drained = steer_drain_of(n, n->self->id) != NULL;
     call_document(c, json_pack("{s:i,s:s,s:b,s:b,s:I,s:o}", "v", 1, "node", n->self->name, "drained",
                                is_drained, "slow", atomic_load(&n->board.slow_lanes) != 0, "shards",
-                               (json_int_t)s->shards_count, "leads", list));
+                               (json_int_t)seen_count, "leads", list));
 }
 
 void verb_leaders(struct call *c, struct lane_slot *slot)

@@ -30,7 +30,7 @@ static bool page_of(struct call *c, struct shards_page *out)
 
 /* The page's shards of which other nodes alone have replicas: a tool must ask those nodes for their rows. */
 static void put_elsewhere(const struct node *n, const struct summary *s, const struct shards_page *page,
-                          const struct rights_sight *sight, struct bytes *out)
+                          const struct sight *sight, struct bytes *out)
 {
     const struct catalog_model *m = n->model;
     const char *comma = "";
@@ -42,7 +42,7 @@ static void put_elsewhere(const struct node *n, const struct summary *s, const s
             at++;
         }
         bool is_here = at < s->shards_count && s->shards[at].group == number.n;
-        if (!is_here && number.n > page->from && number.n <= page->to && rights_see(sight, number)) {
+        if (!is_here && number.n > page->from && number.n <= page->to && sight_has(sight, number)) {
             bytes_printf(out, "%s\"%s\"", comma, aba_text(number, aba));
             comma = ",";
         }
@@ -114,7 +114,7 @@ static void shards_done(struct call *c, const struct summary *s)
     struct span node = call_flag(c, "led") ? span_str(c->node->self->name) : request_arg(&c->request, "node");
     bool unhealthy = call_flag(c, "unhealthy");
     bool with_day = call_flag(c, "day");
-    struct rights_sight sight;
+    struct sight sight;
     struct json_out all = {.text = &text};
     struct shards_page page;
     bool is_read_before = page_of(c, &page);
@@ -131,7 +131,7 @@ static void shards_done(struct call *c, const struct summary *s)
         const struct shard_summary *one = &s->shards[i];
         const struct founder *leader = node_founder(c->node, one->leader);
         bool healthy = one->why[0] == '\0' && one->leader != 0 && one->trouble_count == 0;
-        if (!rights_see(&sight, (struct aba){(uint32_t)one->group}) || (unhealthy && healthy) ||
+        if (!sight_has(&sight, (struct aba){(uint32_t)one->group}) || (unhealthy && healthy) ||
             (node.n > 0 && (leader == NULL || !span_is(node, leader->name)))) {
             continue;
         }
@@ -158,7 +158,7 @@ static void shards_done(struct call *c, const struct summary *s)
 void verb_shards_list(struct call *c, struct lane_slot *slot)
 {
     struct shards_page page;
-    struct rights_sight sight;
+    struct sight sight;
 
     (void)slot;
     if (!page_of(c, &page)) {

@@ -18,7 +18,7 @@
 /* For who shows people only what they may see: pages ask this first, so that nothing is asked that would be refused. */
 static void add_caller(const struct call *c, json_t *o)
 {
-    struct rights_sight sight;
+    struct sight sight;
     json_t *roles = json_array();
 
     for (enum verb_right right = RIGHT_SUBMIT; right < RIGHTS; right++) {

@@ -6,6 +6,7 @@
 #include "supervisor/node/lane/pace.h"
 #include "supervisor/node/control/steer.h"
 #include "supervisor/node/cluster/upgrade.h"
+#include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/verbs.h"
 
@@ -114,9 +115,20 @@ json_t *members_json(const struct node *n)
 
 void verb_nodes_list(struct call *c, struct lane_slot *slot)
 {
+    static const char *const counts[] = {"leaders", "replicas", "stopped"};
+    json_t *nodes = members_json(c->node);
+    struct sight sight;
+
     (void)slot;
+    /* A user who is limited to routing numbers needs the addresses, but the counts include other shards. */
+    rights_sight(c, &sight);
+    for (size_t i = 0; !sight.is_all && i < json_array_size(nodes); i++) {
+        for (size_t k = 0; k < sizeof counts / sizeof counts[0]; k++) {
+            view_add(json_array_get(nodes, i), counts[k], json_null());
+        }
+    }
     call_document(c, json_pack("{s:i,s:s,s:s,s:o}", "v", 1, "cluster", c->node->cluster, "answered_by",
-                               c->node->self->name, "nodes", members_json(c->node)));
+                               c->node->self->name, "nodes", nodes));
 }
 
 static json_t *pace_json(const struct lane *l, enum pace_of of, const char *since,

@@ -10,10 +10,10 @@ static bool is_asked_for(struct span wanted, struct span text)
     return wanted.n == 0 || span_eq(wanted, text);
 }
 
-static bool is_wanted(const struct view_args *args, const struct audit_record *r)
+static bool is_wanted(const struct view *v, const struct view_args *args, const struct audit_record *r)
 {
     char time[TIME_TEXT_SIZE];
-    return r->kind != AUDIT_OUTCOME && r->kind != AUDIT_SIGNED && is_asked_for(args->by, r->who) &&
+    return (v->sight == NULL || sight_has(v->sight, r->routing_number)) && r->kind != AUDIT_OUTCOME && r->kind != AUDIT_SIGNED && is_asked_for(args->by, r->who) &&
            is_asked_for(args->verb, r->verb) &&
            (args->since.n == 0 || span_cmp(span_str(time_text(r->time_ms, time)), args->since) >= 0);
 }
@@ -78,7 +78,7 @@ json_t *view_audit(struct view *v, const struct view_args *args)
         struct audit_link l;
         arena_reset(&a);
         err = audit_link(v->rows, --at, &a, &l);
-        if (err == SG_OK && is_wanted(args, &l.record)) {
+        if (err == SG_OK && is_wanted(v, args, &l.record)) {
             bytes += l.encoded.n;
             err = add_record(v, &a, &l, list);
         }
