@@ -7,61 +7,129 @@ static void on_owed(struct task *t)
     acks_look(&d->acks);
 }
 
-static void on_run(struct task *t)
+/* --- The leader tasks ----------------------------------------------------------------------------- */
+
+/* start and stop may be NULL, and so may run if no bit wakes the task. */
+struct leader_task_ops {
+    unsigned duty; /* The DUTY_ bit that wakes the task. It is also woken when this replica becomes ready. */
+    unsigned also; /* Other bits that wake it. */
+    void (*init)(struct duties *d);
+    void (*start)(struct duties *d);
+    void (*run)(struct duties *d, unsigned woken);
+    void (*stop)(struct duties *d);
+};
+
+/* Each of these adapts a task's own function, such as holds_start(), to struct leader_task_ops. */
+/* clang-format off */
+#define INIT(task, ...) static void init_##task(struct duties *d) { task##_init(&d->task, __VA_ARGS__); }
+#define START(task)     static void start_##task(struct duties *d) { task##_start(&d->task); }
+#define RUN(task)       static void run_##task(struct duties *d, unsigned woken) { (void)woken; task##_look(&d->task); }
+#define STOP(task)      static void stop_##task(struct duties *d) { task##_stop(&d->task); }
+
+INIT(windows,   &d->env)                           START(windows)                  STOP(windows)
+INIT(configure, &d->env, &d->windows)              START(configure) RUN(configure) STOP(configure)
+INIT(sealing,   &d->env)                           START(sealing)                  STOP(sealing)
+INIT(uploads,   &d->env)                           START(uploads)                  STOP(uploads)
+INIT(rehearsal, &d->env, &d->windows, &d->uploads) START(rehearsal)                STOP(rehearsal)
+INIT(overdue,   &d->env)                                                           STOP(overdue)
+INIT(acks,      &d->env)                                                           STOP(acks)
+INIT(submitter, &d->env, &d->windows)
+INIT(rekey,     &d->env, &d->submitter)            START(rekey)     RUN(rekey)     STOP(rekey)
+INIT(recount,   &d->env)                           START(recount)                  STOP(recount)
+INIT(retention, &d->env)                           START(retention) RUN(retention) STOP(retention)
+INIT(returns,   &d->env)                           START(returns)   RUN(returns)   STOP(returns)
+INIT(holds,     &d->env)                           START(holds)     RUN(holds)     STOP(holds)
+INIT(screening, &d->env)                           START(screening) RUN(screening) STOP(screening)
+INIT(hooks,     &d->env)                                            RUN(hooks)     STOP(hooks)
+INIT(inbound,   &d->env)                                                           STOP(inbound)
+
+/* The preflight check follows the next cutoff, so it runs whenever the windows do. */
+static void run_windows(struct duties *d, unsigned woken)
+/* clang-format on */
 {
-    struct duties *d = CONTAINER_OF(t, struct duties, run);
-    unsigned woken = d->woken;
-    d->woken = 0;
-    if (woken & DUTY_WINDOWS) {
-        windows_look(&d->windows);
-        rehearsal_look(&d->rehearsal);
-    }
-    if (woken & DUTY_CONFIGURE) {
-        configure_look(&d->configure);
-    }
+    (void)woken;
+    windows_look(&d->windows);
+    rehearsal_look(&d->rehearsal);
+}
+
+static void run_sealing(struct duties *d, unsigned woken)
+{
     if (woken & DUTY_RETRY) {
         sealing_unpark(&d->sealing);
     }
-    if (woken & (DUTY_SEALING | DUTY_RETRY)) {
-        sealing_look(&d->sealing);
-    }
+    sealing_look(&d->sealing);
+}
+
+static void run_uploads(struct duties *d, unsigned woken)
+{
     if (woken & DUTY_RETRY) {
         uploads_retry(&d->uploads);
     } else if (woken & DUTY_UPLOADS) {
         uploads_look(&d->uploads);
-    } else if (woken & DUTY_CONFIRMED) {
+    } else {
         uploads_confirmed(&d->uploads);
     }
-    if ((woken & DUTY_OVERDUE) && !d->owed.armed) {
-        loop_after(d->env.loop, &d->owed,
-                   0); /* It lists the open files, as the uploads have just done (L-3). */
+}
+
+/* overdue and acks get their own turn of the loop: they list the open files, as the uploads have just done (L-3). */
+static void run_overdue(struct duties *d, unsigned woken)
+{
+    (void)woken;
+    if (!d->owed.armed) {
+        loop_after(d->env.loop, &d->owed, 0);
     }
-    if (woken & DUTY_SUBMIT) {
-        submitter_pump(&d->submitter);
-    }
-    if (woken & DUTY_REKEY) {
-        rekey_look(&d->rekey);
-    }
-    if (woken & DUTY_RETENTION) {
-        retention_look(&d->retention);
-    }
-    if (woken & DUTY_RETURNS) {
-        returns_look(&d->returns);
-    }
-    if (woken & DUTY_HOLDS) {
-        holds_look(&d->holds);
-    }
-    if (woken & DUTY_SCREENING) {
-        screening_look(&d->screening);
-    }
-    if (woken & DUTY_HOOKS) {
-        hooks_look(&d->hooks);
-    }
+}
+
+static void run_submitter(struct duties *d, unsigned woken)
+{
+    (void)woken;
+    submitter_pump(&d->submitter);
+}
+
+static void run_inbound(struct duties *d, unsigned woken)
+{
     if (woken & DUTY_CONFIRMED) {
         inbound_confirmed(&d->inbound);
     }
     if (woken & DUTY_INBOUND) {
         inbound_look(&d->inbound);
+    }
+}
+
+/* Tasks start, run and stop in this order, which decides the order of their proposals. */
+/* clang-format off */
+static const struct leader_task_ops leader_tasks[] = {
+    {DUTY_WINDOWS,   0,                           init_windows,   start_windows,   run_windows,   stop_windows},
+    {DUTY_CONFIGURE, 0,                           init_configure, start_configure, run_configure, stop_configure},
+    {DUTY_SEALING,   DUTY_RETRY,                  init_sealing,   start_sealing,   run_sealing,   stop_sealing},
+    {DUTY_UPLOADS,   DUTY_RETRY | DUTY_CONFIRMED, init_uploads,   start_uploads,   run_uploads,   stop_uploads},
+    {0,              0,                           init_rehearsal, start_rehearsal, NULL,          stop_rehearsal},
+    {DUTY_OVERDUE,   0,                           init_overdue,   NULL,            run_overdue,   stop_overdue},
+    {0,              0,                           init_acks,      NULL,            NULL,          stop_acks},
+    {DUTY_SUBMIT,    0,                           init_submitter, NULL,            run_submitter, NULL},
+    {DUTY_REKEY,     0,                           init_rekey,     start_rekey,     run_rekey,     stop_rekey},
+    {0,              0,                           init_recount,   start_recount,   NULL,          stop_recount},
+    {DUTY_RETENTION, 0,                           init_retention, start_retention, run_retention, stop_retention},
+    {DUTY_RETURNS,   0,                           init_returns,   start_returns,   run_returns,   stop_returns},
+    {DUTY_HOLDS,     0,                           init_holds,     start_holds,     run_holds,     stop_holds},
+    {DUTY_SCREENING, 0,                           init_screening, start_screening, run_screening, stop_screening},
+    {DUTY_HOOKS,     0,                           init_hooks,     NULL,            run_hooks,     stop_hooks},
+    {DUTY_INBOUND,   DUTY_CONFIRMED,              init_inbound,   NULL,            run_inbound,   stop_inbound},
+};
+/* clang-format on */
+#define LEADER_TASKS (sizeof leader_tasks / sizeof leader_tasks[0])
+
+/* --- Running them --------------------------------------------------------------------------------- */
+
+static void on_run(struct task *t)
+{
+    struct duties *d = CONTAINER_OF(t, struct duties, run);
+    unsigned woken = d->woken;
+    d->woken = 0;
+    for (size_t i = 0; i < LEADER_TASKS; i++) {
+        if (woken & (leader_tasks[i].duty | leader_tasks[i].also)) {
+            leader_tasks[i].run(d, woken);
+        }
     }
 }
 
@@ -83,22 +151,9 @@ void duties_init(struct duties *d, const struct duty_env *env)
     d->run.run = on_run;
     d->again.run = on_again;
     d->owed.run = on_owed;
-    submitter_init(&d->submitter, &d->env, &d->windows);
-    windows_init(&d->windows, &d->env);
-    configure_init(&d->configure, &d->env, &d->windows);
-    sealing_init(&d->sealing, &d->env);
-    uploads_init(&d->uploads, &d->env);
-    rehearsal_init(&d->rehearsal, &d->env, &d->windows, &d->uploads);
-    overdue_init(&d->overdue, &d->env);
-    acks_init(&d->acks, &d->env);
-    rekey_init(&d->rekey, &d->env, &d->submitter);
-    recount_init(&d->recount, &d->env);
-    retention_init(&d->retention, &d->env);
-    returns_init(&d->returns, &d->env);
-    holds_init(&d->holds, &d->env);
-    screening_init(&d->screening, &d->env);
-    hooks_init(&d->hooks, &d->env);
-    inbound_init(&d->inbound, &d->env);
+    for (size_t i = 0; i < LEADER_TASKS; i++) {
+        leader_tasks[i].init(d);
+    }
 }
 
 /* Who can't read the level and the settings of the shard proposes nothing: a leader
@@ -118,21 +173,15 @@ static void become_ready(struct duties *d, uint64_t term)
     }
     d->tries = 0;
     d->env.is_ready = true;
-    windows_start(&d->windows);
-    configure_start(&d->configure);
-    sealing_start(&d->sealing);
-    uploads_start(&d->uploads);
-    rehearsal_start(&d->rehearsal);
-    rekey_start(&d->rekey);
-    recount_start(&d->recount);
-    retention_start(&d->retention);
-    returns_start(&d->returns);
-    holds_start(&d->holds);
-    screening_start(&d->screening);
-    duty_wake(&d->env, DUTY_WINDOWS | DUTY_CONFIGURE | DUTY_SEALING | DUTY_UPLOADS | DUTY_OVERDUE |
-                           DUTY_SUBMIT | DUTY_REKEY | DUTY_RETENTION | DUTY_HOLDS | DUTY_SCREENING |
-                           DUTY_HOOKS | DUTY_INBOUND |
-                           (d->env.has_inbound || d->env.has_requeued ? DUTY_RETURNS : 0));
+    unsigned woken = 0;
+    for (size_t i = 0; i < LEADER_TASKS; i++) {
+        if (leader_tasks[i].start != NULL) {
+            leader_tasks[i].start(d);
+        }
+        woken |= leader_tasks[i].duty;
+    }
+    bool may_have_returns = d->env.has_inbound || d->env.has_requeued;
+    duty_wake(&d->env, may_have_returns ? woken : woken & ~(unsigned)DUTY_RETURNS);
 }
 
 static void on_again(struct task *t)
@@ -144,21 +193,11 @@ static void on_again(struct task *t)
 static void end_ready(struct duties *d)
 {
     d->env.is_ready = false;
-    windows_stop(&d->windows);
-    configure_stop(&d->configure);
-    sealing_stop(&d->sealing);
-    rehearsal_stop(&d->rehearsal);
-    uploads_stop(&d->uploads);
-    overdue_stop(&d->overdue);
-    acks_stop(&d->acks);
-    rekey_stop(&d->rekey);
-    recount_stop(&d->recount);
-    retention_stop(&d->retention);
-    returns_stop(&d->returns);
-    holds_stop(&d->holds);
-    screening_stop(&d->screening);
-    hooks_stop(&d->hooks);
-    inbound_stop(&d->inbound);
+    for (size_t i = 0; i < LEADER_TASKS; i++) {
+        if (leader_tasks[i].stop != NULL) {
+            leader_tasks[i].stop(d);
+        }
+    }
     duty_settings_drop(&d->env);
 }
 
