@@ -25,12 +25,9 @@ def read(path):
 
 def figures():
     """What a node writes."""
-    text = read("supervisor/verbs/metrics/verbs_metrics.c") + read("supervisor/verbs/metrics/metrics.c")
-    names = set(re.findall(r'metrics_(?:family|gauge)\([\w>.-]+,\s*"(\w+)"', text)) | set(re.findall(r'\{"(\w+)", \w+,', text))
-    names |= {name + "_total" for name in re.findall(r'metrics_counter\(\w+, \w+, "(\w+)"', text)}
-    for name in re.findall(r'\{"(\w+_seconds)",\s*"', text):
-        names |= {name + end for end in ("", "_bucket", "_sum", "_count")}
-    return names
+    suffixes = {"GAUGE": [""], "COUNTER": ["_total"], "HISTOGRAM": ["", "_bucket", "_sum", "_count"]}
+    rows = re.findall(r'^METRIC\(\w+, +"(\w+)", +(\w+),', read("supervisor/verbs/metrics/metrics.def"), re.MULTILINE)
+    return {name + suffix for name, kind in rows for suffix in suffixes[kind]}
 
 
 def run(*command):

@@ -1,25 +1,91 @@
 #include "supervisor/verbs/metrics/metrics.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
-void metrics_family(struct bytes *out, const char *name, const char *type, const char *help)
+#define METRIC(id, name, type, labels, help) \
+    [METRIC_##id] = {name, METRIC_##type, METRIC_LABELS labels, help},
+const struct metric_row metric_rows[METRIC_COUNT] = {
+#include "supervisor/verbs/metrics/metrics.def"
+};
+#undef METRIC
+
+const char *metric_type_name(enum metric_type type)
 {
-    bytes_printf(out, "# HELP shardgate_%s %s\n# TYPE shardgate_%s %s\n", name, help, name, type);
+    static const char *const names[] = {
+        [METRIC_GAUGE] = "gauge", [METRIC_COUNTER] = "counter", [METRIC_HISTOGRAM] = "histogram"};
+    return names[type];
 }
 
-void metrics_counter(struct bytes *out, bool is_open, const char *name, const char *help)
+static void write_family(struct bytes *out, const struct metric_row *m, const char *suffix)
 {
-    const char *end = is_open ? "" : "_total";
-    bytes_printf(out, "# HELP shardgate_%s%s %s\n# TYPE shardgate_%s%s counter\n", name, end, help, name,
-                 end);
+    bytes_printf(out, "# HELP shardgate_%s%s %s\n# TYPE shardgate_%s%s %s\n", m->name, suffix, m->help,
+                 m->name, suffix, metric_type_name(m->type));
 }
 
-void metrics_gauge(struct bytes *out, const char *name, int64_t value, const char *help)
+void metrics_family(struct bytes *out, enum metric id)
 {
-    metrics_family(out, name, "gauge", help);
-    bytes_printf(out, "shardgate_%s %" PRId64 "\n", name, value);
+    CHECK(metric_rows[id].type != METRIC_COUNTER);
+    write_family(out, &metric_rows[id], "");
+}
+
+void metrics_counter(struct bytes *out, bool is_open, enum metric id)
+{
+    CHECK(metric_rows[id].type == METRIC_COUNTER);
+    write_family(out, &metric_rows[id], is_open ? "" : "_total");
+}
+
+/* There may be a hundred thousand samples, so they are written without parsing a format. */
+static void put(struct bytes *out, const char *text)
+{
+    bytes_append_span(out, span_str(text));
+}
+
+static void put_label(struct bytes *out, bool is_first, const char *name, const char *value)
+{
+    put(out, is_first ? "{" : ",");
+    put(out, name);
+    put(out, "=\"");
+    put(out, value);
+    put(out, "\"");
+}
+
+void metrics_histogram_sample(struct bytes *out, enum metric id, const char *const *values,
+                              const char *suffix, const char *le)
+{
+    const struct metric_row *m = &metric_rows[id];
+    size_t i = 0;
+    put(out, "shardgate_");
+    put(out, m->name);
+    put(out, suffix);
+    for (; m->labels[i] != NULL; i++) {
+        CHECK(values[i] != NULL);
+        put_label(out, i == 0, m->labels[i], values[i]);
+    }
+    CHECK(values[i] == NULL);
+    if (le != NULL) {
+        put_label(out, i++ == 0, "le", le);
+    }
+    put(out, i > 0 ? "}" : "");
+}
+
+void metrics_sample(struct bytes *out, enum metric id, const char *const *values)
+{
+    metrics_histogram_sample(out, id, values, metric_rows[id].type == METRIC_COUNTER ? "_total" : "", NULL);
+}
+
+void metrics_number(struct bytes *out, int64_t n)
+{
+    put(out, n < 0 ? " -" : " ");
+    bytes_append_number(out, n < 0 ? 0 - (uint64_t)n : (uint64_t)n);
+    put(out, "\n");
+}
+
+void metrics_gauge(struct bytes *out, enum metric id, int64_t value)
+{
+    metrics_family(out, id);
+    metrics_sample(out, id, METRIC_LABELS(NULL));
+    metrics_number(out, value);
 }
 
 void metrics_seconds(struct bytes *out, int64_t ms)
@@ -64,73 +130,53 @@ static int by_need(const void *a, const void *b)
     return x->group < y->group ? -1 : x->group > y->group;
 }
 
-/* There may be a hundred thousand lines: nothing here is parsed as a format. */
-static void put(const struct chosen *c, const char *text)
-{
-    bytes_append_span(c->out, span_str(text));
-}
-
-static void sample(const struct chosen *c, const struct shard_summary *s, const char *name, const char *more)
+/* Begin a sample of a shard. a and b are the values of its other labels, or NULL. */
+static void sample(const struct chosen *c, const struct shard_summary *s, enum metric id, const char *a,
+                   const char *b)
 {
     char aba[ABA_TEXT_SIZE];
-    put(c, "shardgate_");
-    put(c, name);
-    put(c, "{routing_number=\"");
-    put(c, aba_text((struct aba){(uint32_t)s->group}, aba));
-    put(c, "\"");
-    put(c, more);
-    put(c, "}");
-}
-
-static void number(const struct chosen *c, int64_t n)
-{
-    put(c, n < 0 ? " -" : " ");
-    bytes_append_number(c->out, n < 0 ? 0 - (uint64_t)n : (uint64_t)n);
-    put(c, "\n");
+    metrics_sample(c->out, id, METRIC_LABELS(aba_text((struct aba){(uint32_t)s->group}, aba), a, b));
 }
 
 static void write_money(const struct chosen *c)
 {
-    metrics_family(c->out, "pending_entries", "gauge", "Payments that wait for the next cut-off.");
+    metrics_family(c->out, METRIC_PENDING_ENTRIES);
     for (size_t i = 0; i < c->count; i++) {
-        sample(c, c->list[i], "pending_entries", "");
-        number(c, (int64_t)pending(c->list[i]).count);
+        sample(c, c->list[i], METRIC_PENDING_ENTRIES, NULL, NULL);
+        metrics_number(c->out, (int64_t)pending(c->list[i]).count);
     }
-    metrics_family(c->out, "pending_cents", "gauge", "Their money.");
+    metrics_family(c->out, METRIC_PENDING_CENTS);
     for (size_t i = 0; i < c->count; i++) {
-        sample(c, c->list[i], "pending_cents", ",side=\"debit\"");
-        number(c, (int64_t)pending(c->list[i]).debit.n);
-        sample(c, c->list[i], "pending_cents", ",side=\"credit\"");
-        number(c, (int64_t)pending(c->list[i]).credit.n);
+        sample(c, c->list[i], METRIC_PENDING_CENTS, "debit", NULL);
+        metrics_number(c->out, (int64_t)pending(c->list[i]).debit.n);
+        sample(c, c->list[i], METRIC_PENDING_CENTS, "credit", NULL);
+        metrics_number(c->out, (int64_t)pending(c->list[i]).credit.n);
     }
-    metrics_family(c->out, "held_entries", "gauge", "Payments that wait until somebody lets them go.");
+    metrics_family(c->out, METRIC_HELD_ENTRIES);
     for (size_t i = 0; i < c->count; i++) {
-        sample(c, c->list[i], "held_entries", "");
-        number(c, (int64_t)c->list[i]->held.count);
+        sample(c, c->list[i], METRIC_HELD_ENTRIES, NULL, NULL);
+        metrics_number(c->out, (int64_t)c->list[i]->held.count);
     }
-    metrics_family(c->out, "holds", "gauge", "Files on hold: a person must say what the bank has.");
+    metrics_family(c->out, METRIC_HOLDS);
     for (size_t i = 0; i < c->count; i++) {
-        sample(c, c->list[i], "holds", "");
-        number(c, (int64_t)c->list[i]->holds_count);
+        sample(c, c->list[i], METRIC_HOLDS, NULL, NULL);
+        metrics_number(c->out, (int64_t)c->list[i]->holds_count);
     }
-    metrics_family(c->out, "held_files", "gauge", "Files that a person holds here with their window.");
+    metrics_family(c->out, METRIC_HELD_FILES);
     for (size_t i = 0; i < c->count; i++) {
-        sample(c, c->list[i], "held_files", "");
-        number(c, (int64_t)c->list[i]->held_files_count);
+        sample(c, c->list[i], METRIC_HELD_FILES, NULL, NULL);
+        metrics_number(c->out, (int64_t)c->list[i]->held_files_count);
     }
 }
 
 /* The rules limit them for each originator; 'returns rates' shows which it is. */
 static void write_rates(const struct chosen *c)
 {
-    metrics_family(c->out, "return_rate", "gauge",
-                   "Share of an originator's debits that came back within 60 days; the highest of all.");
+    metrics_family(c->out, METRIC_RETURN_RATE);
     for (size_t i = 0; i < c->count; i++) {
         for (enum rate_kind k = 0; k < RATE_KINDS; k++) {
-            char label[48];
             uint32_t rate = c->list[i]->return_rates[k];
-            (void)snprintf(label, sizeof label, ",kind=\"%s\"", rate_kind_name(k));
-            sample(c, c->list[i], "return_rate", label);
+            sample(c, c->list[i], METRIC_RETURN_RATE, rate_kind_name(k), NULL);
             bytes_printf(c->out, " %u.%04u\n", rate / 10000, rate % 10000);
         }
     }
@@ -139,7 +185,6 @@ static void write_rates(const struct chosen *c)
 /* Of routing numbers with several streams: what pending_entries and pending_cents are made of. */
 static void write_streams(const struct chosen *c)
 {
-    char label[STREAM_NAME_SIZE_MAX + 32];
     size_t count = 0;
     for (size_t i = 0; i < c->count; i++) {
         count += c->list[i]->streams_count;
@@ -147,25 +192,22 @@ static void write_streams(const struct chosen *c)
     if (count == 0) {
         return;
     }
-    metrics_family(c->out, "stream_pending_entries", "gauge", "Payments that wait, by stream.");
+    metrics_family(c->out, METRIC_STREAM_ENTRIES);
     for (size_t i = 0; i < c->count; i++) {
         for (size_t k = 0; k < c->list[i]->streams_count; k++) {
             const struct stream_summary *one = &c->list[i]->streams[k];
-            (void)snprintf(label, sizeof label, ",stream=\"%s\"", one->name);
-            sample(c, c->list[i], "stream_pending_entries", label);
-            number(c, (int64_t)one->pending.count);
+            sample(c, c->list[i], METRIC_STREAM_ENTRIES, one->name, NULL);
+            metrics_number(c->out, (int64_t)one->pending.count);
         }
     }
-    metrics_family(c->out, "stream_pending_cents", "gauge", "Their money.");
+    metrics_family(c->out, METRIC_STREAM_CENTS);
     for (size_t i = 0; i < c->count; i++) {
         for (size_t k = 0; k < c->list[i]->streams_count; k++) {
             const struct stream_summary *one = &c->list[i]->streams[k];
-            (void)snprintf(label, sizeof label, ",stream=\"%s\",side=\"debit\"", one->name);
-            sample(c, c->list[i], "stream_pending_cents", label);
-            number(c, (int64_t)one->pending.debit.n);
-            (void)snprintf(label, sizeof label, ",stream=\"%s\",side=\"credit\"", one->name);
-            sample(c, c->list[i], "stream_pending_cents", label);
-            number(c, (int64_t)one->pending.credit.n);
+            sample(c, c->list[i], METRIC_STREAM_CENTS, one->name, "debit");
+            metrics_number(c->out, (int64_t)one->pending.debit.n);
+            sample(c, c->list[i], METRIC_STREAM_CENTS, one->name, "credit");
+            metrics_number(c->out, (int64_t)one->pending.credit.n);
         }
     }
 }
@@ -201,23 +243,20 @@ static bool upload(const struct shard_summary *s, int64_t now_ms, int64_t *ms)
 static void write_times(const struct chosen *c)
 {
     static const struct {
-        const char *name;
+        enum metric id;
         moment *of;
-        const char *help;
     } families[] = {
-        {"cutoff_seconds_left", cutoff_left, "Until the next cut-off."},
-        {"oldest_pending_seconds", oldest_pending,
-         "Since the oldest pending payment was accepted; 0: none is pending."},
-        {"file_lateness_seconds", lateness,
-         "Since the first overdue file should have been at the bank; 0: none is."},
-        {"upload_seconds", upload, "From the sealing of the newest uploaded file until the bank had it."},
+        {METRIC_CUTOFF_LEFT, cutoff_left},
+        {METRIC_OLDEST_PENDING, oldest_pending},
+        {METRIC_FILE_LATENESS, lateness},
+        {METRIC_UPLOAD, upload},
     };
     for (size_t f = 0; f < sizeof families / sizeof families[0]; f++) {
-        metrics_family(c->out, families[f].name, "gauge", families[f].help);
+        metrics_family(c->out, families[f].id);
         for (size_t i = 0; i < c->count; i++) {
             int64_t ms = 0;
             if (families[f].of(c->list[i], c->now_ms, &ms)) {
-                sample(c, c->list[i], families[f].name, "");
+                sample(c, c->list[i], families[f].id, NULL, NULL);
                 metrics_seconds(c->out, ms);
             }
         }
@@ -226,36 +265,34 @@ static void write_times(const struct chosen *c)
 
 static void write_windows(const struct chosen *c)
 {
-    metrics_family(c->out, "window_state", "gauge", "1 for the state that the newest closed window is in.");
+    metrics_family(c->out, METRIC_WINDOW_STATE);
     for (size_t i = 0; i < c->count; i++) {
         const struct window_row *w = &c->list[i]->window;
         for (enum window_state s = WINDOW_CLOSED; w->state != 0 && s < WINDOW_STATES; s++) {
-            char label[48];
-            (void)snprintf(label, sizeof label, ",state=\"%s\"", window_state_name(s));
-            sample(c, c->list[i], "window_state", label);
-            number(c, w->state == s);
+            sample(c, c->list[i], METRIC_WINDOW_STATE, window_state_name(s), NULL);
+            metrics_number(c->out, w->state == s);
         }
     }
 }
 
 static void write_raft(const struct chosen *c)
 {
-    metrics_family(c->out, "raft_term", "gauge", "Its term: grows with each election.");
+    metrics_family(c->out, METRIC_RAFT_TERM);
     for (size_t i = 0; i < c->count; i++) {
-        sample(c, c->list[i], "raft_term", "");
-        number(c, (int64_t)c->list[i]->term);
+        sample(c, c->list[i], METRIC_RAFT_TERM, NULL, NULL);
+        metrics_number(c->out, (int64_t)c->list[i]->term);
     }
-    metrics_family(c->out, "replica_lag_entries", "gauge", "Log entries that a replica lacks, at most.");
+    metrics_family(c->out, METRIC_REPLICA_LAG);
     for (size_t i = 0; i < c->count; i++) {
-        sample(c, c->list[i], "replica_lag_entries", "");
-        number(c, (int64_t)c->list[i]->lag);
+        sample(c, c->list[i], METRIC_REPLICA_LAG, NULL, NULL);
+        metrics_number(c->out, (int64_t)c->list[i]->lag);
     }
-    metrics_family(c->out, "apply_lag_entries", "gauge",
-                   "Log entries that are committed and not applied yet.");
+    metrics_family(c->out, METRIC_APPLY_LAG);
     for (size_t i = 0; i < c->count; i++) {
         const struct shard_summary *s = c->list[i];
-        sample(c, s, "apply_lag_entries", "");
-        number(c, (int64_t)(s->commit_index > s->applied_index ? s->commit_index - s->applied_index : 0));
+        sample(c, s, METRIC_APPLY_LAG, NULL, NULL);
+        metrics_number(
+            c->out, (int64_t)(s->commit_index > s->applied_index ? s->commit_index - s->applied_index : 0));
     }
 }
 
@@ -277,20 +314,17 @@ static void write_sums(struct bytes *out, const struct summary *s, uint64_t self
             all.rates_over_count += one->rates_over_count;
         }
     }
-    metrics_gauge(out, "shards_without_leader", leaderless,
-                  "Routing numbers of this node that have no leader, as far as it knows.");
-    metrics_gauge(out, "led_pending_entries", (int64_t)all.pending_count,
-                  "Pending payments of all routing numbers that this node leads.");
-    metrics_family(out, "led_pending_cents", "gauge", "Their money.");
-    bytes_printf(out, "shardgate_led_pending_cents{side=\"debit\"} %" PRId64 "\n", all.pending_debit.n);
-    bytes_printf(out, "shardgate_led_pending_cents{side=\"credit\"} %" PRId64 "\n", all.pending_credit.n);
-    metrics_gauge(out, "led_holds", all.holds_count, "Files on hold of all that it leads.");
-    metrics_gauge(out, "led_late", late,
-                  "Routing numbers that it leads with a file that should be at the bank and is not.");
-    metrics_gauge(out, "led_return_rates_over", all.rates_over_count,
-                  "Originators of whom more debits come back than their limit allows.");
-    metrics_gauge(out, "led_lag_entries", (int64_t)all.lag,
-                  "Log entries that a replica of any of them lacks, at most.");
+    metrics_gauge(out, METRIC_WITHOUT_LEADER, leaderless);
+    metrics_gauge(out, METRIC_LED_ENTRIES, (int64_t)all.pending_count);
+    metrics_family(out, METRIC_LED_CENTS);
+    metrics_sample(out, METRIC_LED_CENTS, METRIC_LABELS("debit"));
+    metrics_number(out, all.pending_debit.n);
+    metrics_sample(out, METRIC_LED_CENTS, METRIC_LABELS("credit"));
+    metrics_number(out, all.pending_credit.n);
+    metrics_gauge(out, METRIC_LED_HOLDS, all.holds_count);
+    metrics_gauge(out, METRIC_LED_LATE, late);
+    metrics_gauge(out, METRIC_LED_RATES_OVER, all.rates_over_count);
+    metrics_gauge(out, METRIC_LED_LAG, (int64_t)all.lag);
 }
 
 /* As many of the first ones as there is room for. They are of about the same size. */
@@ -330,7 +364,6 @@ void metrics_shards(const struct summary *s, uint64_t self, int64_t now_ms, size
     chosen.count = led < limit ? led : limit;
     write_sums(out, s, self);
     write_chosen(&chosen);
-    metrics_gauge(out, "led_without_figures", (int64_t)(led - chosen.count),
-                  "Routing numbers that it leads and that have no figures of their own here.");
+    metrics_gauge(out, METRIC_LED_LEFT_OUT, (int64_t)(led - chosen.count));
     arena_release(&a);
 }
