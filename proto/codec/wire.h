@@ -46,7 +46,8 @@ enum wire_type {
     WIRE_TYPES
 };
 
-/* One member of a struct. Numbers ascend in a table. */
+/* One member of a struct. Numbers ascend in a table. Rows with the number 0 are skipped, so a table may be indexed by
+ * number and written in any order. */
 struct wire_field {
     uint8_t number;
     uint8_t type;    /* enum wire_type */

@@ -297,6 +297,9 @@ static bool quick_message(struct quick *q, const struct wire_message *m, struct 
     }
     for (size_t i = 0; i < m->fields_count; i++) {
         const struct wire_field *f = &m->fields[i];
+        if (f->number == 0) {
+            continue;
+        }
         if (at.number < f->number) { /* What is in no row is not known. */
             highest = at.number;
             if (!at.is_taken || !field_next(q, &at) || at.number <= highest || at.number < f->number) {

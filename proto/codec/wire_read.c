@@ -257,6 +257,9 @@ static enum wire_fault take(const struct reader *r, const struct wire_message *m
     }
     for (size_t i = 0; i < m->fields_count; i++) {
         const struct wire_field *f = &m->fields[i];
+        if (f->number == 0) {
+            continue;
+        }
         enum wire_fault fault = take_field(r, f, schema_field(m->schema, f->number, &at), pb, out, why);
         if (fault != WIRE_FAULT_NONE) {
             why->number = f->number;

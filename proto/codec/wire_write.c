@@ -130,7 +130,7 @@ uint8_t wire_version_of(const struct wire_message *m, const void *in)
         level = 1;
         for (size_t i = m->fields_count; i > 0 && level < m->version; i--) {
             const struct wire_field *f = &m->fields[i - 1];
-            if (f->number <= m->last[level]) {
+            if (f->number != 0 && f->number <= m->last[level]) {
                 break;
             }
             while (level < m->version && f->number > m->last[level] && is_set(f, in)) {
@@ -271,6 +271,9 @@ static void message_put(const struct wire_message *m, const uint8_t *in, struct 
     }
     for (size_t i = 0; i < m->fields_count; i++) {
         const struct wire_field *f = &m->fields[i];
+        if (f->number == 0) {
+            continue;
+        }
         const ProtobufCFieldDescriptor *s = schema_field(m->schema, f->number, &at);
         switch (f->type) {
         case WIRE_ONE:

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "supervisor/config/endpoint_yaml.h"
+#include "proto/settings/settings.h"
 
 /* A closed day, from either list: each keeps days ascending, and none twice. */
 static bool add_closed(struct yaml_reader *r, const char *key, size_t line, struct day day,
@@ -27,16 +27,19 @@ static bool add_closed(struct yaml_reader *r, const char *key, size_t line, stru
     return true;
 }
 
-static bool read_extra(struct yaml_reader *r, const struct yaml_node *calendar, struct calendar_settings *out)
+bool calendar_yaml_read_extra(const struct key_input *in)
 {
+    struct yaml_reader *r = in->r;
+    struct calendar_settings *out = in->object;
     struct span *days = NULL;
     size_t count = 0;
 
-    if (!yaml_texts(r, calendar, "extra", CALENDAR_EXTRA_MAX, 10, &days, &count)) {
+    out->extra = arena_array(r->arena, CALENDAR_EXTRA_MAX, sizeof *out->extra);
+    if (!yaml_texts(r, in->map, "extra", CALENDAR_EXTRA_MAX, 10, &days, &count)) {
         return false;
     }
     for (size_t i = 0; i < count; i++) {
-        size_t line = yaml_get(calendar, "extra")->line;
+        size_t line = in->node->line;
         struct day day;
         if (day_parse(days[i], &day) != SG_OK) {
             return yaml_fail(r, line, "extra: days as YYYY-MM-DD are expected");
@@ -86,16 +89,14 @@ static int by_day_and_window(const void *a, const void *b)
     return window_exception_order(a, b);
 }
 
-static bool read_exceptions(struct yaml_reader *r, const struct yaml_node *calendar,
-                            struct calendar_settings *out)
+bool calendar_yaml_read_exceptions(const struct key_input *in)
 {
-    const struct yaml_node *n = yaml_get(calendar, "exceptions");
+    struct yaml_reader *r = in->r;
+    struct calendar_settings *out = in->object;
+    const struct yaml_node *n = in->node;
     char name[WINDOW_NAME_SIZE_MAX + 1];
     char text[DAY_TEXT_SIZE];
 
-    if (n == NULL) {
-        return true;
-    }
     if (n->kind != YAML_MAP) {
         return yaml_fail(r, n->line,
                          "exceptions: days as YYYY-MM-DD, each with what is other on it, are expected");
@@ -125,35 +126,35 @@ static bool read_exceptions(struct yaml_reader *r, const struct yaml_node *calen
     return true;
 }
 
-bool calendar_yaml_read(struct yaml_reader *r, const struct yaml_pair *pair, struct calendar_settings *out)
+void calendar_yaml_print_extra(struct yaml_writer *w, const struct key *key, const void *object)
 {
-    static const char *const known[] = {"holidays", "extra", "exceptions", NULL};
-    static const char *const holidays[] = {"federal-reserve", "none", NULL};
-    int choice = 1;
-
-    *out = (struct calendar_settings){.name = pair->key,
-                                      .extra = arena_array(r->arena, CALENDAR_EXTRA_MAX, sizeof *out->extra)};
-    if (!yaml_keys(r, pair->value, "calendar", known) ||
-        !yaml_choice(r, pair->value, "holidays", holidays, &choice) || !read_extra(r, pair->value, out) ||
-        !read_exceptions(r, pair->value, out)) {
-        return false;
+    const struct calendar_settings *c = object;
+    if (c->extra_count == 0) {
+        return;
     }
-    out->federal_reserve = choice == 1;
-    return true;
+    yaml_put_key(w, key->name);
+    for (size_t i = 0; i < c->extra_count; i++) {
+        char text[DAY_TEXT_SIZE];
+        bytes_printf(w->out, "%s%s", i == 0 ? " [" : ", ", day_text(c->extra[i], text));
+    }
+    bytes_printf(w->out, "]\n");
 }
 
-/* --- Printing ----------------------------------------------------------------------------------- */
-
-static void print_exceptions(const struct calendar_settings *c, struct bytes *out)
+void calendar_yaml_print_exceptions(struct yaml_writer *w, const struct key *key, const void *object)
 {
-    bytes_printf(out, "%s", c->exceptions_count > 0 ? "    exceptions:\n" : "");
+    const struct calendar_settings *c = object;
+    struct bytes *out = w->out;
+    if (c->exceptions_count == 0) {
+        return;
+    }
+    struct yaml_writer days = yaml_put_block(w, key->name);
     for (size_t i = 0; i < c->exceptions_count; i++) {
         const struct window_exception *e = &c->exceptions[i];
         bool is_first = i == 0 || e[-1].day.n != e->day.n;
         bool is_last = i + 1 == c->exceptions_count || e[1].day.n != e->day.n;
         char text[DAY_TEXT_SIZE];
         if (is_first) {
-            bytes_printf(out, "      %s: {", day_text(e->day, text));
+            bytes_printf(out, "%*s%s: {", days.indent, "", day_text(e->day, text));
         }
         yaml_print_text(out, e->window);
         if (e->close_minute < 0) {
@@ -163,15 +164,4 @@ static void print_exceptions(const struct calendar_settings *c, struct bytes *ou
         }
         bytes_printf(out, "%s", is_last ? "}\n" : ", ");
     }
-}
-
-void calendar_yaml_print(const struct calendar_settings *c, struct bytes *out)
-{
-    bytes_printf(out, "    holidays: %s\n", c->federal_reserve ? "federal-reserve" : "none");
-    for (size_t i = 0; i < c->extra_count; i++) {
-        char text[DAY_TEXT_SIZE];
-        bytes_printf(out, "%s%s", i == 0 ? "    extra: [" : ", ", day_text(c->extra[i], text));
-    }
-    bytes_printf(out, "%s", c->extra_count > 0 ? "]\n" : "");
-    print_exceptions(c, out);
 }

@@ -1,12 +1,13 @@
-/* One calendar of the cluster configuration. For cluster_yaml.c and cluster_print.c only. */
+/* The functions that the calendar's rows in cluster.def name. */
 #ifndef SUPERVISOR_CONFIG_CALENDAR_YAML_H
 #define SUPERVISOR_CONFIG_CALENDAR_YAML_H
 
-#include "proto/settings/settings.h"
-#include "supervisor/config/yaml_tree.h"
+#include "supervisor/config/keys_yaml.h"
 
-bool calendar_yaml_read(struct yaml_reader *r, const struct yaml_pair *pair, struct calendar_settings *out);
-/* The keys below the calendar's name, such that reading them gives the same; appended to out. */
-void calendar_yaml_print(const struct calendar_settings *c, struct bytes *out);
+/* Must run first, even if the key is absent: it allocates the closed days, to which exceptions add. */
+bool calendar_yaml_read_extra(const struct key_input *in);
+bool calendar_yaml_read_exceptions(const struct key_input *in);
+void calendar_yaml_print_extra(struct yaml_writer *w, const struct key *key, const void *object);
+void calendar_yaml_print_exceptions(struct yaml_writer *w, const struct key *key, const void *object);
 
 #endif

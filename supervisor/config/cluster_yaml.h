@@ -2,7 +2,11 @@
 #ifndef SUPERVISOR_CONFIG_CLUSTER_YAML_H
 #define SUPERVISOR_CONFIG_CLUSTER_YAML_H
 
+#include "proto/settings/keys.h"
 #include "proto/settings/settings.h"
+
+/* The rows of cluster.def (proto/settings/keys.h). */
+extern const struct key cluster_settings_keys[];
 
 /* Defaults are filled in (line ends lf, max_lines, confirm hash, verify_window
  * 24h, windows on banking-days ...); names are not resolved and nothing is

@@ -5,6 +5,7 @@
 
 #include "proto/base/limits.h"
 #include "supervisor/base/words.h"
+#include "supervisor/catalog/catalog.h"
 #include "supervisor/config/yaml_tree.h"
 
 #define WORD_SIZE 64
@@ -14,7 +15,9 @@ static void list_words(const char *const *words, char *out, size_t size)
     size_t used = 0;
     out[0] = '\0';
     for (size_t i = 0; words[i] != NULL && used < size; i++) {
-        used += (size_t)snprintf(out + used, size - used, "%s%s", i == 0 ? "" : ", ", words[i]);
+        if (words[i][0] != '\0') {
+            used += (size_t)snprintf(out + used, size - used, "%s%s", used == 0 ? "" : ", ", words[i]);
+        }
     }
 }
 
@@ -51,6 +54,15 @@ bool yaml_keys(struct yaml_reader *r, const struct yaml_node *n, const char *wha
         }
     }
     return true;
+}
+
+bool yaml_is_name(struct yaml_reader *r, size_t line, const char *prefix, struct span name)
+{
+    char text[NAME_SIZE_MAX + 1];
+    return catalog_is_name(name) ||
+           yaml_fail(r, line,
+                     "%s%s: a name has 1 to %d of A-Z a-z 0-9 - _ . and begins with a letter or digit",
+                     prefix, span_cstr(name, text, sizeof text), NAME_SIZE_MAX);
 }
 
 const struct yaml_node *yaml_get(const struct yaml_node *map, const char *key)
@@ -289,7 +301,7 @@ bool yaml_choice(struct yaml_reader *r, const struct yaml_node *map, const char 
         return !r->failed;
     }
     for (int i = 0; words[i] != NULL; i++) {
-        if (span_is(n->text, words[i])) {
+        if (n->text.n > 0 && span_is(n->text, words[i])) {
             *out = i + 1;
             return true;
         }

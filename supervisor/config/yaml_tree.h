@@ -45,6 +45,8 @@ bool yaml_fail(struct yaml_reader *r, size_t line, const char *fmt, ...) PRINTF_
 
 /* Is n a map whose keys are all in known (NULL-ended) and come once? */
 bool yaml_keys(struct yaml_reader *r, const struct yaml_node *n, const char *what, const char *const *known);
+/* Fail unless name may name an object, a node or a cluster. The message begins with prefix. */
+bool yaml_is_name(struct yaml_reader *r, size_t line, const char *prefix, struct span name);
 /* The value of a key, NULL when absent. */
 const struct yaml_node *yaml_get(const struct yaml_node *map, const char *key);
 
@@ -67,7 +69,7 @@ bool yaml_days(struct yaml_reader *r, const struct yaml_node *map, const char *k
 bool yaml_rate(struct yaml_reader *r, const struct yaml_node *map, const char *key, uint64_t *out_bytes);
 /* "64GiB", "512MiB", a number of bytes with B. */
 bool yaml_size(struct yaml_reader *r, const struct yaml_node *map, const char *key, uint64_t *out_bytes);
-/* One of words (NULL-ended) into its position plus one. */
+/* One of words (NULL-ended; empty ones are skipped) into its position plus one. */
 bool yaml_choice(struct yaml_reader *r, const struct yaml_node *map, const char *key,
                  const char *const *words, int *out);
 /* A list of texts (a single text counts as a list of one). */

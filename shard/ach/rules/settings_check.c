@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "proto/level.h"
+#include "proto/settings/keys.h"
 #include "shard/ach/inbound/ack.h"
 #include "shard/ach/build/name.h"
 #include "shard/ach/format/reason.h"
@@ -247,61 +248,37 @@ static bool has_limited_originator(const struct settings *s)
     return false;
 }
 
-static bool has_return_rates(const struct shard_settings *s)
-{
-    return s->return_rates[RATE_UNAUTHORIZED] + s->return_rates[RATE_ADMINISTRATIVE] +
-               s->return_rates[RATE_OVERALL] >
-           0;
-}
-
-/* What nodes of an earlier level would not understand. */
+/* Refuse what nodes of an earlier level would not understand. */
 static enum sg_err level_check(const struct settings *s, char *why, size_t why_size)
 {
-    const struct endpoint_settings *e = &s->endpoint;
+    /* Conditions that are not one key of a shard, an endpoint or a hook. They share their ranks with those keys. */
     const struct {
         bool is_used;
-        uint32_t level;
-        const char *what;
-    } later[] = {
-        {has_headers(s), LEVEL_HEADERS, "reference, settles_at, federal_agency and offset are"},
-        {s->shard.line_ends == LINE_ENDS_NONE || s->shard.without_filler || s->shard.base64, LEVEL_OUTPUT,
-         "output: line_ends: none, filler: false and encoding: base64 are"},
-        {s->shard.prenote_wait_days > 0, LEVEL_REVERSAL, "prenote_wait is"},
-        {s->calendar.exceptions_count > 0, LEVEL_TIMES, "exceptions of windows in a calendar are"},
-        {s->shard.credit_later_days + s->shard.debit_later_days + s->shard.max_ahead_days > 0, LEVEL_TIMES,
-         "lead_days and max_ahead are"},
-        {s->rdfi.unknown != RDFI_UNSET, LEVEL_TIMES, "rdfi_directory is"},
-        {has_limited_originator(s), LEVEL_TIMES, "sec and sides of an originator are"},
-        {s->shard.hold_count > 0, LEVEL_HOLDS, "hold is"},
-        {s->shard.retired || s->shard.test, LEVEL_RETIRED, "retired and test are"},
-        {s->shard.pass_foreign, LEVEL_PASSED, "foreign_batches: pass is"},
-        {s->shard.keep_traces, LEVEL_KEPT_TRACES, "trace_numbers: keep is"},
-        {s->shard.exposure_count > 0, LEVEL_HOLDS, "exposure is"},
-        {s->shard.hold_when_count > 0, LEVEL_HOLDS, "hold_when is"},
-        {s->shard.refuse_after_count > 0, LEVEL_RETURNS, "refuse_after is"},
-        {has_return_rates(&s->shard), LEVEL_RATES, "return_rates is"},
-        {s->shard.streams_count > 0, LEVEL_STREAMS, "streams is"},
-        {s->hooks_count > 0, LEVEL_HOOKS, "hooks are"},
-        {s->shard.screening.way.url.n > 0, LEVEL_HOOKS, "screening is"},
-        {s->shard.inbound_count > 0, LEVEL_INBOUND, "inbound is"},
-        {s->shard.ack_forms_count > 0, LEVEL_ACKS, "ack_forms is"},
-        {s->shard.inbound_strict != 0, LEVEL_INBOUND, "inbound_lenient is"},
-        {s->shard.max_lines > FILE_LINES_DEFAULT, LEVEL_ADDENDA, "limits.max_lines over 10000 is"},
-        {e->kind == ENDPOINT_SFTP, LEVEL_SFTP, "endpoint: kind: sftp is"},
-        {e->mode != 0, LEVEL_FILE_MODE, "endpoint: mode is"},
-        {e->confirm_with != CONFIRM_WITH_NONE, LEVEL_CONFIRM, "endpoint: confirm_with is"},
-        {e->ftp.host.n > 0, LEVEL_FTP, "endpoint: kinds ftp and ftps are"},
-        {e->kind == ENDPOINT_PROGRAM, LEVEL_PROGRAM, "endpoint: kind: program is"},
-        {endpoint_has_classes(e), LEVEL_CLASSES,
-         "endpoint: rename, on_doubt, final_exists, fsync, dir_fsync and temp_suffix are"},
+        uint32_t since;
+        unsigned rank;
+        const char *reason;
+    } others[] = {
+        {has_headers(s), LEVEL_HEADERS, 1, "reference, settles_at, federal_agency and offset are"},
+        {s->calendar.exceptions_count > 0, LEVEL_TIMES, 4, "exceptions of windows in a calendar are"},
+        {s->rdfi.unknown != RDFI_UNSET, LEVEL_TIMES, 6, "rdfi_directory is"},
+        {has_limited_originator(s), LEVEL_TIMES, 7, "sec and sides of an originator are"},
+        {s->hooks_count > 0, LEVEL_HOOKS, 17, "hooks are"},
+        {s->endpoint.kind == ENDPOINT_SFTP, LEVEL_SFTP, 23, "endpoint: kind: sftp is"},
+        {s->endpoint.kind == ENDPOINT_PROGRAM, LEVEL_PROGRAM, 27, "endpoint: kind: program is"},
     };
-    for (size_t i = 0; i < sizeof later / sizeof *later; i++) {
-        if (later[i].is_used && s->level < later[i].level) {
-            (void)snprintf(why, why_size, "%s of level %u", later[i].what, (unsigned)later[i].level);
+    const struct key *key = settings_find_newer_key(s);
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+        if (others[i].is_used && s->level < others[i].since && key_is_outranked(key, others[i].rank)) {
+            (void)snprintf(why, why_size, "%s of level %u", others[i].reason, (unsigned)others[i].since);
             return SG_INVALID;
         }
     }
-    return SG_OK;
+    if (key == NULL) {
+        return SG_OK;
+    }
+    (void)snprintf(why, why_size, "%s%s of level %u", key->reason != NULL ? key->reason : key->name,
+                   key->reason != NULL ? "" : " is", (unsigned)key->since);
+    return SG_INVALID;
 }
 
 /* --- Streams ------------------------------------------------------------------------- */

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "supervisor/config/endpoint_yaml.h"
+#include "supervisor/config/yaml_print.h"
 
 /* What a person must fill in: longer than its key may be, or no routing number, so that it is refused until then. */
 #define IN_SECRETS " # in secrets_dir\n"

@@ -25,7 +25,7 @@
 #include "supervisor/base/shell.h"
 #include "supervisor/catalog/catalog.h"
 #include "supervisor/cli/verbs.h"
-#include "supervisor/config/endpoint_yaml.h"
+#include "supervisor/config/yaml_print.h"
 #include "supervisor/config/text_file.h"
 #include "supervisor/net/tls_make.h"
 
