@@ -48,8 +48,13 @@ static struct stream_settings streams[] = {
 };
 
 static struct hold_rule rules[] = {
-    {TEXT("large"), {INT64_MAX}, false, false, 0},
-    {TEXT("all"), {1}, true, true, RECEIVERS_A_DAY_MAX, true},
+    {.name = TEXT("large"), .over = {INT64_MAX}},
+    {.name = TEXT("all"),
+     .over = {1},
+     .first_payment = true,
+     .changed_account = true,
+     .a_day = RECEIVERS_A_DAY_MAX,
+     .refuses = true},
 };
 
 static struct hook_settings hooks[] = {
