@@ -51,7 +51,8 @@ ROOMS = [
     ("supervisor/recover", ["supervisor/recover/*"],
      ["supervisor/base", "supervisor/net", "supervisor/catalog", "supervisor/audit", "supervisor/config", "supervisor/node"]),
     # The table as those see it who carry nothing out, and what is shown of rows.
-    ("verbs' facts", ["supervisor/verbs/table.h", "supervisor/verbs/facts.c"], ["supervisor/base"]),
+    ("verbs' facts", ["supervisor/verbs/table.h", "supervisor/verbs/facts.c", "supervisor/verbs/spec.[ch]",
+                      "supervisor/verbs/*.def", "supervisor/verbs/table/*.def"], ["supervisor/base"]),
     ("views", ["supervisor/verbs/views/*"], ["supervisor/base", "supervisor/audit", "verbs' facts"]),
     # What people and programs hand in, whichever door they take.
     ("supervisor/input", ["supervisor/input/*", "supervisor/achgateway/import/*"],

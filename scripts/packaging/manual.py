@@ -29,9 +29,11 @@ def verb_lines(verb):
     words = f" \\fI{text(verb['words'])}\\fR" if verb["words"] else ""
     end = "" if verb["help"].endswith("?") else "."
     yield tagged(f"\\fB{text(verb['name'])}\\fR{words}", verb["help"][0].upper() + verb["help"][1:] + end)
-    options = verb["options"] + (["data-dir", "key-file"] if verb["offline"] else [])
-    if options:
-        yield ".br\nOptions: " + ", ".join(f"\\fB{text('--' + name)}\\fR" for name in options) + "."
+    for argument in verb["arguments"]:
+        name = argument.get("word") or f"--{argument['option']} {argument.get('value', '')}".strip()
+        yield f".br\n\\fB{text(name)}\\fR: {text(argument['help'])}."
+    if verb["offline"]:
+        yield ".br\nWorks with \\fB\\-\\-data\\-dir\\fR."
     if "example" in verb:
         yield f".br\nExample: \\fBshardgate {text(verb['example'])}\\fR"
 
@@ -47,7 +49,8 @@ def page(tool):
         yield from verb_lines(verb)
     yield ".SH OPTIONS\nEvery verb takes " + ", ".join(f"\\fB{text('--' + name)}\\fR" for name in tool["common"]) + "."
     for option in tool["options"]:
-        yield tagged(option_line(option), option["help"])
+        if option["name"] in tool["common"] + ["data-dir", "archive", "key-file"]:
+            yield tagged(option_line(option), option["help"])
     yield ".SH EXIT STATUS"
     for status, meaning in enumerate(tool["statuses"]):
         yield tagged(str(status), meaning)

@@ -1,6 +1,6 @@
 /* What is known of a verb without carrying it out: where it is answered, whether it
  * may be repeated, which right it needs. The one table of verbs is
- * supervisor/verbs/table.h. */
+ * supervisor/verbs/verbs.def. */
 #ifndef SUPERVISOR_BASE_VERB_H
 #define SUPERVISOR_BASE_VERB_H
 
@@ -47,6 +47,7 @@ struct verb_facts {
     enum verb_where where;
     enum verb_repeat repeat;
     enum verb_right right;
+    uint32_t four_eyes; /* Of a shard's command: the bit of enum eyes_class under which it needs approval. */
 };
 
 /* Where this request is answered: where its verb is, but at any replica (of the audit trail: at any

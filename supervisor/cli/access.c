@@ -11,7 +11,7 @@
 #include "supervisor/cli/verbs.h"
 #include "supervisor/net/tls.h"
 
-static const char *given(const struct cli *c, enum cli_option option, const char *variable)
+static const char *given(const struct cli *c, enum verb_option option, const char *variable)
 {
     const char *text = c->args.option[option] != NULL ? c->args.option[option] : getenv(variable);
     return text == NULL || text[0] == '\0' ? NULL : text;
@@ -54,7 +54,7 @@ enum cli_exit cli_choose(struct cli *c)
     enum sg_err err;
 
     /* A verb that asks nobody needs a certificate only to sign with it. */
-    bool needs_none = c->verb->kind == REQUEST_NONE && c->verb->run != run_recover_approve;
+    bool needs_none = c->verb->kind == REQUEST_NONE && strcmp(c->verb->name, "recover approve") != 0;
     if (c->args.option[OPTION_DATA_DIR] != NULL || needs_none ||
         (cluster == NULL && given(c, OPTION_CONNECT, "SHARDGATE_CONNECT") != NULL) || !config_path(path)) {
         return CLI_DONE;

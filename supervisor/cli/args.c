@@ -6,15 +6,6 @@
 
 #include "supervisor/base/words.h"
 
-#define OPTION_ROW(id, name, letter, value, help) {name, letter, value, help},
-static const struct option_row rows[OPTIONS] = {OPTION_TABLE(OPTION_ROW)};
-#undef OPTION_ROW
-
-const struct option_row *args_options(void)
-{
-    return rows;
-}
-
 #define LONG_FIRST 256 /* What getopt_long() calls options by, beside letters. */
 
 struct reader {
@@ -34,33 +25,33 @@ static bool word(struct reader *r, const char *text)
 }
 
 /* What getopt_long() returns or leaves in optopt, as an option; OPTIONS: none. */
-static enum cli_option option_of(int found)
+static enum verb_option option_of(int found)
 {
-    for (unsigned i = 0; i < OPTIONS; i++) {
-        if (found == LONG_FIRST + (int)i || (found != 0 && found == rows[i].letter)) {
-            return (enum cli_option)i;
+    for (unsigned i = OPTION_NONE + 1; i < OPTIONS; i++) {
+        if (found == LONG_FIRST + (int)i || (found != 0 && found == option_names[i].letter)) {
+            return (enum verb_option)i;
         }
     }
     return OPTIONS;
 }
 
-static bool needs_value(struct reader *r, enum cli_option o)
+static bool needs_value(struct reader *r, enum verb_option o)
 {
-    (void)snprintf(r->why, r->why_size, "--%s needs a value: --%s %s", rows[o].name, rows[o].name,
-                   rows[o].value);
+    (void)snprintf(r->why, r->why_size, "--%s needs a value: --%s %s", option_names[o].name,
+                   option_names[o].name, option_names[o].value);
     return false;
 }
 
-static bool option(struct reader *r, enum cli_option o, const char *value)
+static bool option(struct reader *r, enum verb_option o, const char *value)
 {
     if (r->out->option[o] != NULL) {
-        (void)snprintf(r->why, r->why_size, "--%s is given twice", rows[o].name);
+        (void)snprintf(r->why, r->why_size, "--%s is given twice", option_names[o].name);
         return false;
     }
-    if (rows[o].value != NULL && value[0] == '\0') {
+    if (option_names[o].value != NULL && value[0] == '\0') {
         return needs_value(r, o);
     }
-    r->out->option[o] = rows[o].value == NULL ? "true" : value;
+    r->out->option[o] = option_names[o].value == NULL ? "true" : value;
     return true;
 }
 
@@ -70,10 +61,10 @@ static bool unknown(struct reader *r, const char *hyphens, const char *name)
     const char *known[OPTIONS];
     const char *near;
 
-    for (size_t i = 0; i < OPTIONS; i++) {
-        known[i] = rows[i].name;
+    for (size_t i = OPTION_NONE + 1; i < OPTIONS; i++) {
+        known[i - 1] = option_names[i].name;
     }
-    near = words_nearest(name, known, OPTIONS);
+    near = words_nearest(name, known, OPTIONS - 1);
     (void)snprintf(r->why, r->why_size, "unknown option %s%s%s%s%s", hyphens, name,
                    near == NULL ? "" : ": did you mean --", near == NULL ? "" : near,
                    near == NULL ? ": see 'shardgate help'" : "?");
@@ -83,11 +74,11 @@ static bool unknown(struct reader *r, const char *hyphens, const char *name)
 /* getopt_long() took this element for none of ours, or its option may have no value. */
 static bool refuse(struct reader *r, const char *element)
 {
-    enum cli_option o = option_of(optopt);
+    enum verb_option o = option_of(optopt);
     char name[64];
 
     if (o != OPTIONS) {
-        (void)snprintf(r->why, r->why_size, "--%s takes no value", rows[o].name);
+        (void)snprintf(r->why, r->why_size, "--%s takes no value", option_names[o].name);
         return false;
     }
     if (optopt != 0) {
@@ -119,14 +110,15 @@ static bool read_all(struct reader *r, int argc, char *const *argv)
     char letters[sizeof "-:" + (size_t)2 * OPTIONS] = "-:";
     struct option names[OPTIONS + 1] = {{NULL, 0, NULL, 0}};
     size_t n = strlen(letters);
+    bool is_valid = true;
     int found;
 
-    for (unsigned i = 0; i < OPTIONS; i++) {
-        bool has_value = rows[i].value != NULL;
-        names[i] = (struct option){rows[i].name, has_value ? required_argument : no_argument, NULL,
-                                   LONG_FIRST + (int)i};
-        if (rows[i].letter != 0) {
-            letters[n++] = rows[i].letter;
+    for (unsigned i = OPTION_NONE + 1; i < OPTIONS; i++) {
+        bool has_value = option_names[i].value != NULL;
+        names[i - 1] = (struct option){option_names[i].name, has_value ? required_argument : no_argument,
+                                       NULL, LONG_FIRST + (int)i};
+        if (option_names[i].letter != 0) {
+            letters[n++] = option_names[i].letter;
             letters[n] = ':';
             n += has_value;
         }
@@ -135,21 +127,22 @@ static bool read_all(struct reader *r, int argc, char *const *argv)
     opterr = 0;
     optind = 0; /* glibc: begin anew. */
     while ((found = getopt_long(argc, argv, letters, names, NULL)) != -1) {
-        if (!take(r, found, argv[optind - 1])) {
-            return false;
+        /* After an error only --output counts, since it decides how to print the error. */
+        if (is_valid) {
+            is_valid = take(r, found, argv[optind - 1]);
+        } else if (option_of(found) == OPTION_OUTPUT) {
+            r->out->option[OPTION_OUTPUT] = optarg;
         }
     }
-    for (; optind < argc; optind++) { /* Behind "--". */
-        if (!word(r, argv[optind])) {
-            return false;
-        }
+    for (; is_valid && optind < argc; optind++) { /* Behind "--". */
+        is_valid = word(r, argv[optind]);
     }
-    return true;
+    return is_valid;
 }
 
 static bool take_output(struct reader *r)
 {
-    static const char *const names[] = {"text", "json", "jsonl"};
+    static const char *const names[] = {"text", "json", "jsonl", "csv"};
     const char *text = r->out->option[OPTION_OUTPUT];
 
     for (unsigned i = 0; text != NULL && i < sizeof names / sizeof names[0]; i++) {
@@ -163,7 +156,7 @@ static bool take_output(struct reader *r)
         return true;
     }
     if (text != NULL) {
-        (void)snprintf(r->why, r->why_size, "--output %s: known are text, wide, json and jsonl", text);
+        (void)snprintf(r->why, r->why_size, "--output %s: known are text, wide, json, jsonl and csv", text);
     }
     return text == NULL;
 }
@@ -184,16 +177,8 @@ enum sg_err args_parse(int argc, char *const *argv, struct args *out, char *why,
     struct reader r = {.out = out, .why = why, .why_size = why_size};
 
     memset(out, 0, sizeof *out);
-    return read_all(&r, argc, argv) && take_output(&r) && take_timeout(&r) ? SG_OK : SG_INVALID;
-}
-
-uint64_t args_given(const struct args *a)
-{
-    uint64_t set = 0;
-    for (unsigned i = 0; i < OPTIONS; i++) {
-        set |= a->option[i] != NULL ? OPTION_BIT(i) : 0;
-    }
-    return set;
+    bool is_valid = read_all(&r, argc, argv);
+    return take_output(&r) && is_valid && take_timeout(&r) ? SG_OK : SG_INVALID;
 }
 
 /* Digits at the beginning of text; returns what follows, NULL when there are none or too many. */

@@ -23,13 +23,24 @@ enum cli_exit {
     CLI_REFUSED = 4,   /* By a safety check. */
     CLI_UNKNOWN = 5,   /* Done or not. */
     CLI_CORRUPT = 6,
-    CLI_DEGRADED = 7 /* status --check. */
+    CLI_DEGRADED = 7, /* status --check. */
+    CLI_EXITS
 };
 
-struct cli_verb;
+struct exit_status {
+    const char *code; /* In JSON, for an error that has no more precise one. */
+    const char *meaning;
+};
+extern const struct exit_status exit_statuses[CLI_EXITS];
+
+struct layout;
 
 struct cli {
-    const struct cli_verb *verb;
+    const struct verb_spec *verb;
+    const char *name;            /* The verb's name or alias, as typed. */
+    const struct layout *layout; /* How to show its answer. */
+    /* Append a sentence about the answer. NULL: the verb has at most a template. */
+    void (*say)(const struct cli *c, const json_t *answer, struct bytes *out);
     struct args args;            /* Without the verb's own words. */
     struct client *client;       /* NULL before the first question, and offline. */
     struct client_config config; /* Of the cluster that is meant; empty: none is configured. */
@@ -42,26 +53,31 @@ struct cli {
 
 enum cli_exit cli_main(int argc, char **argv);
 
-/* --- Saying why (supervisor/cli/call.c) ------------------------------------------ */
+/* --- Errors (output/errors.c) ---------------------------------------------------- */
 
-/* "shardgate VERB: ..." on stderr, made printable. Answers status. */
+/* Print "shardgate VERB: ..." on stderr, or a line of JSON with -o json. CLI_DONE makes it a note. Return status. */
 enum cli_exit cli_fail(const struct cli *c, enum cli_exit status, const char *fmt, ...) PRINTF_LIKE(3, 4);
+/* The same with this error's code, and its exit status. */
+enum cli_exit cli_fail_as(const struct cli *c, enum sg_err err, const char *fmt, ...) PRINTF_LIKE(3, 4);
+/* Print a line that is no error on stderr. */
+void cli_note(const struct cli *c, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* With JSON output, print an error for a failed command that has not printed one. Call it last. */
+void cli_errors_end(const struct cli *c, enum cli_exit status);
 /* The same for an error and its sentence. An address that is none is a usage error. */
 enum cli_exit cli_fail_err(const struct cli *c, enum sg_err err, struct span text);
-/* What to run to see whether the verb's change happened, to paste: "...: 'shardgate
- * files show F --shard ABA'"; empty for one that changes nothing. Returns out. */
-#define CLI_LOOK_SIZE 512
-const char *cli_look(const struct cli *c, char out[CLI_LOOK_SIZE]);
 /* The status that an error ends the tool with. */
 enum cli_exit cli_exit_of(enum sg_err err);
 
-/* --- Asking (call.c) -------------------------------------------------------------- */
+/* --- Asking (request.c, call.c) --------------------------------------------------- */
 
 /* Nine digits with a right check digit. false: said why; exit with CLI_USAGE. */
 MUST_USE bool cli_aba(const struct cli *c, const char *text, struct aba *out);
 
-/* A request of this kind with the options that are arguments of it. Lives in c->arena. */
+/* Return the routing number on the command line, or 0 if there is none. */
+struct aba cli_shard(const struct cli *c);
+/* Build a request in c->arena from the verb's options, and from its words if it is the verb's own kind. */
 struct request cli_request(struct cli *c, enum request_kind kind, struct aba routing_number);
+/* Set an argument, in place of any earlier value. */
 void cli_argument(struct cli *c, struct request *r, const char *name, const char *value);
 void cli_argument_span(struct cli *c, struct request *r, const char *name,
                        struct span value); /* Any bytes. */
@@ -102,7 +118,7 @@ void cli_wait_copied(struct cli *c, json_int_t version);
 void cli_wait_known(struct cli *c, const struct request *r, const json_t *answer);
 
 /* Did a change become a proposal that a second person must approve? Then it has been shown
- * (verbs_access.c). */
+ * (output/show.c). */
 bool cli_waits(const struct cli *c, const json_t *document);
 
 /* The whole of a file, or of stdin for "-". CLI_DONE, or said why. */
@@ -131,8 +147,6 @@ enum cli_exit cli_is_free(const struct cli *c, const char *path);
 enum cli_exit cli_write_file(const struct cli *c, const char *path, struct span data);
 /* The changes of a plan or proposal, and below each what differs within its object (carry_out.c). */
 void cli_show_changes(const json_t *document);
-/* The configuration that a request asks for, as it is or wrapped in JSON. CLI_DONE, or said why (verbs_cluster.c). */
-enum cli_exit cli_show_yaml(struct cli *c, const struct request *r);
 /* A plan's changes, and its warnings on stderr. only_plan: by risk, and with what the file leaves out. */
 void cli_show_plan(const struct cli *c, const json_t *plan, bool only_plan);
 /* Warnings of a plan, on stderr. */
@@ -142,7 +156,7 @@ void cli_warn(const struct cli *c, const json_t *warnings);
  * or said why (carry_out.c). */
 enum cli_exit cli_carry_out(struct cli *c, const struct request *r,
                             void (*look)(struct cli *c, void *impl, json_t *plan), void *impl);
-/* A text of lines, each made printable by itself; appended (verbs_cluster.c). */
+/* A text of lines, each made printable by itself; appended. */
 void cli_clean_lines(struct span text, struct bytes *out);
 /* Let the cluster go on for a moment before it is asked again. false: nobody reads
  * our output any more. */
@@ -157,7 +171,10 @@ enum cli_exit cli_shards(struct cli *c, struct aba **out, size_t *count);
  * answers a request of this kind with this argument. CLI_DONE, or said why. */
 enum cli_exit cli_find(struct cli *c, enum request_kind kind, const char *name, const char *value,
                        struct aba *out);
-/* The same, but if every shard says that it has none, nothing is said and is_nowhere set; left alone otherwise. */
+/* Set *out to the shard that the command is about: the one it names, or the one that has its payment or file; 0 if it is
+ * about none. Return CLI_DONE, or print why not. */
+enum cli_exit cli_locate(struct cli *c, struct aba *out);
+/* As cli_find(), but if every shard says that it has none, nothing is said and is_nowhere set; left alone otherwise. */
 enum cli_exit cli_find_or(struct cli *c, enum request_kind kind, const char *name, const char *value,
                           struct aba *out, bool *is_nowhere);
 

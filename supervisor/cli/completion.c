@@ -1,45 +1,70 @@
 /* completion: what a shell needs to know of the verbs. */
+#include <stdio.h>
 #include <string.h>
 
+#include "supervisor/cli/grammar.h"
 #include "supervisor/cli/verbs.h"
+
+/* One spelling of a verb. */
+struct spelling {
+    const char *name;
+    const struct verb_spec *verb;
+};
+
+/* Set *out to the next spelling of the command line's verbs. *cursor begins at 0. Return false at the end. */
+static bool next_spelling(size_t *cursor, struct spelling *out)
+{
+    while (*cursor < 2 * verb_specs_count) {
+        out->verb = &verb_specs[*cursor / 2];
+        out->name = (*cursor)++ % 2 == 0 ? out->verb->name : out->verb->alias;
+        if (out->name != NULL && out->verb->group != GROUP_HIDDEN) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static size_t first_size(const char *name)
 {
     return strcspn(name, " ");
 }
 
-/* Each first word once: not all verbs of a family stand together. */
-static bool is_new_first(size_t i)
+static bool is_same_family(const char *a, const char *b)
 {
-    size_t n = first_size(verbs[i].name);
-    for (size_t k = 0; k < i; k++) {
-        if (first_size(verbs[k].name) == n && memcmp(verbs[k].name, verbs[i].name, n) == 0) {
-            return false;
-        }
-    }
-    return true;
+    return first_size(a) == first_size(b) && memcmp(a, b, first_size(a)) == 0;
 }
 
-/* Does verb k have the first word of verb i, and a second one? */
-static bool is_second(size_t i, size_t k)
+/* The same as next_spelling(), but only the first verb of each first word. */
+static bool next_family(size_t *cursor, struct spelling *out)
 {
-    size_t n = first_size(verbs[i].name);
-    return strncmp(verbs[k].name, verbs[i].name, n) == 0 && verbs[k].name[n] == ' ';
+    while (next_spelling(cursor, out)) {
+        struct spelling first = *out;
+        for (size_t at = 0; next_spelling(&at, &first) && !is_same_family(first.name, out->name);) {
+        }
+        if (first.name == out->name) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *second_word(const char *name)
+{
+    return name[first_size(name)] == ' ' ? name + first_size(name) + 1 : NULL;
 }
 
 /* --- bash --------------------------------------------------------------------------------------- */
 
-static void bash_family(size_t i, struct bytes *out)
+static void bash_family(const char *family, struct bytes *out)
 {
-    size_t n = first_size(verbs[i].name);
+    const char *gap = "";
+    struct spelling s;
 
-    if (!is_second(i, i)) {
-        return;
-    }
-    bytes_printf(out, "        %.*s) words='", (int)n, verbs[i].name);
-    for (size_t k = i; k < verbs_count; k++) {
-        if (is_second(i, k)) {
-            bytes_printf(out, "%s%s", k == i ? "" : " ", verbs[k].name + n + 1);
+    bytes_printf(out, "        %.*s) words='", (int)first_size(family), family);
+    for (size_t at = 0; next_spelling(&at, &s);) {
+        if (is_same_family(s.name, family)) {
+            bytes_printf(out, "%s%s", gap, second_word(s.name));
+            gap = " ";
         }
     }
     bytes_printf(out, "' ;;\n");
@@ -47,23 +72,20 @@ static void bash_family(size_t i, struct bytes *out)
 
 static void bash_script(struct bytes *out)
 {
-    const struct option_row *rows = args_options();
+    struct spelling s;
 
     bytes_printf(out, "_shardgate() {\n    local words='' current=${COMP_WORDS[COMP_CWORD]}\n"
-                      "    if [[ $current == -* ]]; then\n        words='");
-    for (unsigned i = 0; i < OPTIONS; i++) {
-        bytes_printf(out, "%s--%s", i == 0 ? "" : " ", rows[i].name);
-    }
-    bytes_printf(out, "'\n    elif ((COMP_CWORD == 1)); then\n        words='");
-    for (size_t i = 0; i < verbs_count; i++) {
-        if (is_new_first(i)) {
-            bytes_printf(out, "%s%.*s", i == 0 ? "" : " ", (int)first_size(verbs[i].name), verbs[i].name);
-        }
+                      "    if [[ $current == -* ]]; then\n"
+                      "        words=$(shardgate completion options -- \"${COMP_WORDS[@]:1:2}\" 2>/dev/null "
+                      "| cut -d: -f1)\n"
+                      "    elif ((COMP_CWORD == 1)); then\n        words='");
+    for (size_t at = 0; next_family(&at, &s);) {
+        bytes_printf(out, "%.*s ", (int)first_size(s.name), s.name);
     }
     bytes_printf(out, "'\n    elif ((COMP_CWORD == 2)); then\n        case ${COMP_WORDS[1]} in\n");
-    for (size_t i = 0; i < verbs_count; i++) {
-        if (is_new_first(i)) {
-            bash_family(i, out);
+    for (size_t at = 0; next_family(&at, &s);) {
+        if (second_word(s.name) != NULL) {
+            bash_family(s.name, out);
         }
     }
     /* Names that are there now are the tool's to say. The line as it was typed: bash cuts words at colons.
@@ -89,9 +111,9 @@ static void bash_script(struct bytes *out)
 /* --- zsh ---------------------------------------------------------------------------------------- */
 
 /* " 'word:what it does'": zsh cuts at the first colon, and words have none. */
-static void zsh_word(const char *before, const char *word, size_t n, const char *help, struct bytes *out)
+static void zsh_word(const char *word, size_t n, const char *help, struct bytes *out)
 {
-    bytes_printf(out, " '%s%.*s:", before, (int)n, word);
+    bytes_printf(out, " '%.*s:", (int)n, word);
     for (; *help != '\0'; help++) {
         if (*help == '\'') {
             bytes_printf(out, "'\\'"); /* Out of the quotes, a quote, and the next one leads in again. */
@@ -101,18 +123,14 @@ static void zsh_word(const char *before, const char *word, size_t n, const char 
     bytes_printf(out, "'");
 }
 
-static void zsh_family(size_t i, struct bytes *out)
+static void zsh_family(const char *family, struct bytes *out)
 {
-    size_t n = first_size(verbs[i].name);
+    struct spelling s;
 
-    if (!is_second(i, i)) {
-        return;
-    }
-    bytes_printf(out, "        %.*s) rows=(", (int)n, verbs[i].name);
-    for (size_t k = i; k < verbs_count; k++) {
-        if (is_second(i, k)) {
-            const char *second = verbs[k].name + n + 1;
-            zsh_word("", second, strlen(second), verbs[k].help, out);
+    bytes_printf(out, "        %.*s) rows=(", (int)first_size(family), family);
+    for (size_t at = 0; next_spelling(&at, &s);) {
+        if (is_same_family(s.name, family)) {
+            zsh_word(second_word(s.name), strlen(second_word(s.name)), s.verb->summary, out);
         }
     }
     bytes_printf(out, ") ;;\n");
@@ -120,24 +138,21 @@ static void zsh_family(size_t i, struct bytes *out)
 
 static void zsh_script(struct bytes *out)
 {
-    const struct option_row *rows = args_options();
+    struct spelling s;
 
-    bytes_printf(out, "#compdef shardgate\n_shardgate() {\n    local -a rows\n"
-                      "    if [[ $PREFIX == -* ]]; then\n        rows=(");
-    for (unsigned i = 0; i < OPTIONS; i++) {
-        zsh_word("--", rows[i].name, strlen(rows[i].name), rows[i].help, out);
-    }
-    bytes_printf(out, ")\n    elif ((CURRENT == 2)); then\n        rows=(");
-    for (size_t i = 0; i < verbs_count; i++) {
-        if (is_new_first(i)) {
-            zsh_word("", verbs[i].name, first_size(verbs[i].name), is_second(i, i) ? "..." : verbs[i].help,
-                     out);
-        }
+    bytes_printf(out,
+                 "#compdef shardgate\n_shardgate() {\n    local -a rows\n"
+                 "    if [[ $PREFIX == -* ]]; then\n"
+                 "        rows=(${(f)\"$(shardgate completion options -- ${words[2,3]} 2>/dev/null)\"})\n"
+                 "    elif ((CURRENT == 2)); then\n        rows=(");
+    for (size_t at = 0; next_family(&at, &s);) {
+        zsh_word(s.name, first_size(s.name),
+                 second_word(s.name) != NULL ? verb_group_title(s.verb->group) : s.verb->summary, out);
     }
     bytes_printf(out, ")\n    elif ((CURRENT == 3)); then\n        case $words[2] in\n");
-    for (size_t i = 0; i < verbs_count; i++) {
-        if (is_new_first(i)) {
-            zsh_family(i, out);
+    for (size_t at = 0; next_family(&at, &s);) {
+        if (second_word(s.name) != NULL) {
+            zsh_family(s.name, out);
         }
     }
     /* Read by 'source', or run by the shell when it finds the file among its functions. */
@@ -151,6 +166,22 @@ static void zsh_script(struct bytes *out)
                  "    compdef _shardgate shardgate\nfi\n");
 }
 
+/* Print "--name:description" for each option of the verb that the words name, or for the common ones. */
+static enum cli_exit completion_options(const struct cli *c)
+{
+    const char *name;
+    size_t used;
+    const struct verb_spec *v = grammar_find(c->args.words + 1, c->args.words_count - 1, &name, &used);
+
+    for (enum verb_option o = OPTION_NONE + 1; o < OPTIONS; o++) {
+        const struct verb_arg *arg = v != NULL ? grammar_option(v, o) : verb_option_arg(common_args, o);
+        if (arg != NULL) {
+            (void)printf("--%s:%s\n", option_names[o].name, arg->help);
+        }
+    }
+    return CLI_DONE;
+}
+
 enum cli_exit run_completion(struct cli *c)
 {
     static const struct {
@@ -161,6 +192,9 @@ enum cli_exit run_completion(struct cli *c)
 
     if (strcmp(c->args.words[0], "names") == 0) {
         return completion_names(c);
+    }
+    if (strcmp(c->args.words[0], "options") == 0) {
+        return completion_options(c);
     }
     for (size_t i = 0; i < sizeof shells / sizeof shells[0]; i++) {
         if (c->args.words_count == 1 && strcmp(c->args.words[0], shells[i].shell) == 0) {

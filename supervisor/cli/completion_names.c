@@ -4,27 +4,28 @@
 #include <string.h>
 
 #include "supervisor/cli/each.h"
+#include "supervisor/cli/grammar.h"
 #include "supervisor/cli/verbs.h"
 
 #define NAMES_TIME_MS 1500
 #define FILES_NAMED 20 /* The newest of each routing number. */
 
-/* Where names of a kind are, by how the table of verbs calls them. */
+/* Where the names of each type of argument are listed. */
 static const struct source {
-    const char *word;   /* "NODE" */
-    const char *family; /* Only in verbs that begin so; NULL: in all. */
+    enum arg_type type;
     enum request_kind kind;
     const char *list, *key;
+    const char *prefix; /* Only names that begin with it count, and it is left out. */
 } sources[] = {
-    {"NODE", NULL, REQUEST_NODES_LIST, "nodes", "name"},
-    {"E", NULL, REQUEST_ENDPOINTS_LIST, "endpoints", "name"},
-    {"VERSION", NULL, REQUEST_CONFIG_HISTORY, "versions", "version"},
-    {"ID", "op ", REQUEST_OP_LIST, "operations", "operation"},
-    {"ID", "proposals ", REQUEST_PROPOSALS_LIST, "proposals", "id"},
-    {"ID", "tokens ", REQUEST_TOKENS_LIST, "tokens", "id"},
-    {"NAME", "users ", REQUEST_USERS_LIST, "users", "name"},
-    {"NAME", "services ", REQUEST_USERS_LIST, "users", "name"},
-    {"KIND/NAME", "tokens ", REQUEST_USERS_LIST, "users", "name"},
+    {ARG_NODE, REQUEST_NODES_LIST, "nodes", "name", ""},
+    {ARG_ENDPOINT, REQUEST_ENDPOINTS_LIST, "endpoints", "name", ""},
+    {ARG_VERSION, REQUEST_CONFIG_HISTORY, "versions", "version", ""},
+    {ARG_OPERATION, REQUEST_OP_LIST, "operations", "operation", ""},
+    {ARG_PROPOSAL, REQUEST_PROPOSALS_LIST, "proposals", "id", ""},
+    {ARG_TOKEN, REQUEST_TOKENS_LIST, "tokens", "id", ""},
+    {ARG_USER, REQUEST_USERS_LIST, "users", "name", "user/"},
+    {ARG_SERVICE, REQUEST_USERS_LIST, "users", "name", "service/"},
+    {ARG_OWNER, REQUEST_USERS_LIST, "users", "name", ""},
 };
 
 static void say(const char *name, struct bytes *out)
@@ -33,11 +34,8 @@ static void say(const char *name, struct bytes *out)
     bytes_append(out, "\n", 1);
 }
 
-/* "user/alice" is alice where the verb says what she is. */
-static void say_rows(const struct cli *c, const struct source *s, const json_t *document, struct bytes *out)
+static void say_rows(const struct source *s, const json_t *document, struct bytes *out)
 {
-    bool is_person = strcmp(s->word, "NAME") == 0;
-    const char *kind = strncmp(c->verb->name, "users", 5) == 0 ? "user/" : "service/";
     size_t i;
     json_t *row;
 
@@ -47,10 +45,8 @@ static void say_rows(const struct cli *c, const struct source *s, const json_t *
         const char *name = json_string_value(value);
         if (json_is_integer(value)) {
             bytes_printf(out, "%" JSON_INTEGER_FORMAT "\n", json_integer_value(value));
-        } else if (name != NULL && is_person && strncmp(name, kind, strlen(kind)) == 0) {
-            say(name + strlen(kind), out);
-        } else if (name != NULL && !is_person) {
-            say(name, out);
+        } else if (name != NULL && strncmp(name, s->prefix, strlen(s->prefix)) == 0) {
+            say(name + strlen(s->prefix), out);
         }
     }
 }
@@ -70,7 +66,7 @@ static void say_shards(struct cli *c, struct bytes *out)
 /* The newest files of --shard, or of every routing number. */
 static void say_files(struct cli *c, struct bytes *out)
 {
-    static const struct source files = {"F", NULL, REQUEST_FILES_LIST, "files", "name"};
+    static const struct source files = {ARG_FILE, REQUEST_FILES_LIST, "files", "name", ""};
     struct aba one;
     struct aba *shards = &one;
     size_t count = 1;
@@ -90,7 +86,7 @@ static void say_files(struct cli *c, struct bytes *out)
     questions_ask(c, questions, count);
     for (size_t i = 0; i < count; i++) {
         json_t *document = questions[i].reply.err == SG_OK ? cli_document(c, &questions[i].reply) : NULL;
-        say_rows(c, &files, document, out);
+        say_rows(&files, document, out);
         json_decref(document);
     }
     questions_release(questions, count);
@@ -107,108 +103,74 @@ static void say_choices(const char *word, struct bytes *out)
     }
 }
 
-static void say_kind(struct cli *c, const char *word, struct bytes *out)
+static void say_values(struct cli *c, const struct verb_arg *arg, struct bytes *out)
 {
+    const char *placeholder = verb_arg_placeholder(arg);
     struct reply reply;
 
-    if (strchr(word, '|') != NULL && word[0] >= 'a') { /* Names of things are in capitals. */
-        say_choices(word, out);
+    if (placeholder[0] >= 'a') { /* Placeholders are in capitals, literal values are not. */
+        say_choices(placeholder, out);
         return;
     }
-    if (cli_addresses(c) == NULL || cli_connect(c, &reply) != SG_OK) {
+    if (cli_choose(c) != CLI_DONE || cli_addresses(c) == NULL || cli_connect(c, &reply) != SG_OK) {
         return;
     }
-    if (strcmp(word, "ABA") == 0) {
+    if (arg->type == ARG_SHARD || arg->type == ARG_ABA) {
         say_shards(c, out);
-    } else if (strcmp(word, "F") == 0) {
+    } else if (arg->type == ARG_FILE) {
         say_files(c, out);
     }
     for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
-        const struct source *s = &sources[i];
-        const struct request r = {.kind = s->kind};
-        if (strcmp(word, s->word) == 0 &&
-            (s->family == NULL || strncmp(c->verb->name, s->family, strlen(s->family)) == 0)) {
+        const struct request r = {.kind = sources[i].kind};
+        if (arg->type == sources[i].type) {
             json_t *document = cli_ask(c, &r, &reply) == SG_OK ? cli_document(c, &reply) : NULL;
-            say_rows(c, s, document, out);
+            say_rows(&sources[i], document, out);
             json_decref(document);
         }
     }
 }
 
-/* The word at this place of "[ABA] NODE...", without its signs; "": there is none. */
-#define WORD_SIZE 32
-static const char *word_at(const char *words, size_t place, char out[WORD_SIZE])
+/* Return the option that this word is, if it still needs its value. */
+static enum verb_option open_option(const char *word)
 {
-    size_t n = 0;
-
-    out[0] = '\0';
-    for (size_t i = 0; *words != '\0'; i++) {
-        n = strcspn(words, " ");
-        bool is_last_of_many = words[n] == '\0' && strstr(words, "...") != NULL;
-        if (i == place || is_last_of_many) {
-            words += *words == '[';
-            (void)snprintf(out, WORD_SIZE, "%.*s", (int)strcspn(words, " ],.["), words);
-            return out;
+    for (enum verb_option o = OPTION_NONE + 1; o < OPTIONS && word[0] == '-'; o++) {
+        const struct option_name *name = &option_names[o];
+        bool is_letter = name->letter != 0 && word[1] == name->letter && word[2] == '\0';
+        if (name->value != NULL && (is_letter || strcmp(word + strspn(word, "-"), name->name) == 0)) {
+            return o;
         }
-        words += n + strspn(words + n, " ");
     }
-    return out;
-}
-
-/* What the value of this option is called in the table of verbs. */
-static const char *value_of(const struct cli *c, const char *option)
-{
-    const struct option_row *rows = args_options();
-    bool is_between_nodes = c->verb != NULL && (strncmp(c->verb->name, "leader ", 7) == 0 ||
-                                                strncmp(c->verb->name, "replica ", 8) == 0 ||
-                                                strncmp(c->verb->name, "shards ", 7) == 0);
-    for (unsigned i = 0; i < OPTIONS; i++) {
-        bool is_it = strcmp(option + strspn(option, "-"), rows[i].name) == 0 ||
-                     (option[1] == rows[i].letter && option[2] == '\0');
-        if (!is_it || rows[i].value == NULL) {
-            continue;
-        }
-        return i == OPTION_NODE || ((i == OPTION_TO || i == OPTION_FROM) && is_between_nodes) ? "NODE"
-               : i == OPTION_ENDPOINT                                                         ? "E"
-                                                                                              : rows[i].value;
-    }
-    return NULL;
+    return OPTION_NONE;
 }
 
 enum cli_exit completion_names(struct cli *c)
 {
-    /* All behind "names --", as if it had been the command line. */
+    /* Parse what follows "names --" as if it were the command line. */
     int argc = (int)c->args.words_count;
     char **argv = arena_array(&c->arena, c->args.words_count + 1, sizeof *argv);
+    enum verb_option option = open_option(c->args.words[argc - 1]);
     struct bytes out = BYTES_NONE;
-    char word[WORD_SIZE] = "";
     char why[256];
     size_t used = 0;
 
+    argc -= option != OPTION_NONE;
     for (int i = 0; i < argc; i++) {
         argv[i] = arena_printf(&c->arena, "%s", c->args.words[i]);
     }
-    const char *last =
-        argc > 1 && argv[argc - 1][0] == '-' && argv[argc - 1][1] != '\0' ? argv[argc - 1] : NULL;
-    const char *value = last == NULL ? NULL : value_of(c, last);
-    argc -= value != NULL;
     argv[argc] = NULL;
     if (args_parse(argc, argv, &c->args, why, sizeof why) != SG_OK) {
         return CLI_USAGE;
     }
-    const struct cli_verb *v = verbs_find(c->args.words, c->args.words_count, &used);
-    if (v == NULL) {
+    c->verb = grammar_find(c->args.words, c->args.words_count, &c->name, &used);
+    if (c->verb == NULL) {
         return CLI_USAGE;
     }
-    c->verb = v;
     c->args.timeout_ms = NAMES_TIME_MS;
     cli_begin_time(c);
-    value = value == NULL ? NULL : value_of(c, last); /* By its verb, which is known now. */
-    if (value == NULL) {
-        value = word_at(v->words, c->args.words_count - used, word);
-    }
-    if (cli_choose(c) == CLI_DONE) {
-        say_kind(c, value, &out);
+    const struct verb_arg *arg = option != OPTION_NONE ? grammar_option(c->verb, option)
+                                                       : verb_word_arg(c->verb, c->args.words_count - used);
+    if (arg != NULL) {
+        say_values(c, arg, &out);
     }
     cli_write(span_bytes(&out));
     bytes_release(&out);

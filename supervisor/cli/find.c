@@ -88,16 +88,17 @@ static enum cli_exit search_end(struct cli *c, const struct search *s, size_t sh
     }
     /* It might have one of the same name: changing the other would be a guess. */
     if (s->failed.n != 0 && (s->found_count == 0 || c->verb->where == VERB_ONLINE)) {
-        return cli_fail(c, cli_exit_of(s->failure.err),
-                        "shard %s could not be asked for %s: %s; if you know the shard, say it with --shard",
-                        aba_text(s->failed, one), value, span_cstr(s->failure.text, text, sizeof text));
+        return cli_fail_as(
+            c, s->failure.err,
+            "shard %s could not be asked for %s: %s; if you know the shard, say it with --shard",
+            aba_text(s->failed, one), value, span_cstr(s->failure.text, text, sizeof text));
     }
     if (s->found_count == 0 && is_nowhere != NULL) {
         *is_nowhere = true;
         return CLI_FAILED;
     }
     if (s->found_count == 0) {
-        return cli_fail(c, CLI_FAILED, "none of the %zu shards has %s", shards_count, value);
+        return cli_fail_as(c, SG_NOTFOUND, "none of the %zu shards has %s", shards_count, value);
     }
     *out = s->found[0];
     return CLI_DONE;
@@ -122,6 +123,9 @@ enum cli_exit cli_find_or(struct cli *c, enum request_kind kind, const char *nam
         questions[i] =
             (struct question){.request = {.kind = kind, .routing_number = all[i]}, .arena = ARENA_INIT};
         cli_argument(c, &questions[i].request, name, value);
+        if (c->args.option[OPTION_DATA_DIR] != NULL && c->args.option[OPTION_KEY_FILE] != NULL) {
+            cli_argument(c, &questions[i].request, "key_file", c->args.option[OPTION_KEY_FILE]);
+        }
     }
     questions_ask(c, questions, count);
     for (size_t i = 0; i < count; i++) {
@@ -138,6 +142,18 @@ enum cli_exit cli_find(struct cli *c, enum request_kind kind, const char *name, 
                        struct aba *out)
 {
     return cli_find_or(c, kind, name, value, out, NULL);
+}
+
+enum cli_exit cli_locate(struct cli *c, struct aba *out)
+{
+    const struct verb_arg *first = verb_word_arg(c->verb, 0);
+
+    *out = cli_shard(c);
+    if (first == NULL || (first->type != ARG_TRANSFER && first->type != ARG_FILE)) {
+        return CLI_DONE;
+    }
+    return cli_find(c, first->type == ARG_FILE ? REQUEST_FILES_SHOW : REQUEST_TRANSFERS_SHOW, first->wire,
+                    c->args.words[0], out);
 }
 
 enum cli_exit cli_no_node(const struct cli *c, const json_t *nodes, const char *name, enum cli_exit status)

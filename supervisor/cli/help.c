@@ -2,169 +2,254 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "supervisor/cli/verbs.h"
 #include "shardgate/version.h"
+#include "supervisor/cli/grammar.h"
+#include "supervisor/cli/verbs.h"
 
-#define COMMON                                                                              \
-    (OPTION_BIT(OPTION_CONNECT) | OPTION_BIT(OPTION_CLUSTER) | OPTION_BIT(OPTION_TIMEOUT) | \
-     OPTION_BIT(OPTION_OUTPUT) | OPTION_BIT(OPTION_HELP))
+#define LEFT_SIZE 96
 
-static const char *const statuses[] = {
-    [CLI_DONE] = "done",
-    [CLI_FAILED] = "failed",
-    [CLI_USAGE] = "usage",
-    [CLI_UNREACHED] = "no quorum or leader reached: nothing was done",
-    [CLI_REFUSED] = "refused by a safety check",
-    [CLI_UNKNOWN] = "outcome unknown: it may have been done",
-    [CLI_CORRUPT] = "corruption found",
-    [CLI_DEGRADED] = "degraded (status --check)",
-};
-
-static void option_lines(uint64_t set, struct bytes *out)
+static size_t family_size(const char *name)
 {
-    const struct option_row *rows = args_options();
+    return strcspn(name, " ");
+}
 
-    for (unsigned i = 0; i < OPTIONS; i++) {
-        char left[64];
+static bool is_of_family(const char *name, const char *family)
+{
+    return family_size(name) == family_size(family) && memcmp(name, family, family_size(name)) == 0;
+}
+
+static void put_options(const struct verb_spec *v, const struct verb_arg *args, struct bytes *out)
+{
+    FOR_EACH_ARG (arg, args) {
+        const struct option_name *o = &option_names[arg->option];
+        const char *value = verb_arg_placeholder(arg);
         char letter[8] = "    ";
-        if ((set & OPTION_BIT(i)) == 0) {
+        char left[LEFT_SIZE];
+        if (arg->option == OPTION_NONE || (v != NULL && grammar_option(v, arg->option) != arg)) {
             continue;
         }
-        if (rows[i].letter != 0) {
-            (void)snprintf(letter, sizeof letter, "-%c, ", rows[i].letter);
+        if (o->letter != 0) {
+            (void)snprintf(letter, sizeof letter, "-%c, ", o->letter);
         }
-        (void)snprintf(left, sizeof left, "%s--%s%s%s", letter, rows[i].name,
-                       rows[i].value == NULL ? "" : " ", rows[i].value == NULL ? "" : rows[i].value);
-        bytes_printf(out, "  %-34s %s\n", left, rows[i].help);
+        (void)snprintf(left, sizeof left, "%s--%s%s%s", letter, o->name, value == NULL ? "" : " ",
+                       value == NULL ? "" : value);
+        bytes_printf(out, "  %-28s  %s%s%s\n", left, arg->word != NULL ? "Another way to give " : "",
+                     arg->word != NULL ? arg->word : arg->help, arg->is_required ? " (required)" : "");
     }
 }
 
-static void help_verb(const struct cli_verb *v, struct bytes *out)
+void help_verb(const struct verb_spec *v, const char *name, struct bytes *out)
 {
-    uint64_t common = v->where == VERB_ALONE && v->kind == REQUEST_NONE ? OPTION_BIT(OPTION_OUTPUT) : COMMON;
-    uint64_t offline = OPTION_BIT(OPTION_DATA_DIR) | OPTION_BIT(OPTION_ARCHIVE) | OPTION_BIT(OPTION_KEY_FILE);
+    char words[GRAMMAR_WORDS_SIZE];
 
-    bytes_printf(out, "usage: shardgate %s%s%s [options]\n\n%s\n\noptions:\n", v->name,
-                 v->words[0] == '\0' ? "" : " ", v->words, v->help);
-    option_lines(v->options, out);
-    option_lines(common | (v->where == VERB_BOTH ? offline : 0), out);
-    if (verbs_example(v) != NULL) {
-        bytes_printf(out, "\nexample:\n  shardgate %s\n", verbs_example(v));
+    (void)grammar_words(v, words);
+    bytes_printf(out, "usage: shardgate %s%s%s [options]\n\n%s.\n", name, words[0] == '\0' ? "" : " ", words,
+                 v->summary);
+    if (v->alias != NULL) {
+        bytes_printf(out, "Also spelled '%s'.\n", strcmp(name, v->name) == 0 ? v->alias : v->name);
     }
-}
-
-/* family: only verbs that begin with this word; NULL: all. Returns how many they are. */
-static size_t verb_lines(const char *family, struct bytes *out)
-{
-    size_t n = family == NULL ? 0 : strlen(family);
-    size_t count = 0;
-    for (size_t i = 0; i < verbs_count; i++) {
-        char name[64];
-        if (family != NULL && (strncmp(verbs[i].name, family, n) != 0 || verbs[i].name[n] != ' ')) {
-            continue;
+    bytes_printf(out, "%s", words[0] == '\0' ? "" : "\narguments:\n");
+    FOR_EACH_ARG (arg, v->args) {
+        if (arg->word != NULL) {
+            bytes_printf(out, "  %-28s  %s\n", arg->word, arg->help);
         }
-        (void)snprintf(name, sizeof name, "%s %s", verbs[i].name, verbs[i].words);
-        bytes_printf(out, "  %-27s %s%s\n", name, verbs[i].help, verbs[i].where == VERB_BOTH ? " *" : "");
-        count++;
     }
-    return count;
+    bytes_printf(out, "\noptions:\n");
+    put_options(v, v->args, out);
+    put_options(v, v->where == VERB_BOTH ? offline_args : NULL, out);
+    if (v->where == VERB_ALONE && v->kind == REQUEST_NONE) {
+        bytes_printf(out, "  %-28s  %s\n", "-o, --output FORMAT", grammar_option(v, OPTION_OUTPUT)->help);
+    } else {
+        put_options(v, common_args, out);
+    }
+    bytes_printf(out, "\nexample:\n  shardgate %s\n", v->example);
 }
 
-void help_text(const struct cli_verb *v, struct bytes *out)
+void help_overview(struct bytes *out)
 {
-    if (v != NULL) {
-        help_verb(v, out);
-        return;
-    }
+    static const char *const first_steps[] = {"status", "transfers submit", "transfers trace", "files list",
+                                              "shards show"};
+
     bytes_printf(out, "usage: shardgate VERB [options]\n\n");
-    (void)verb_lines(NULL, out);
-    bytes_printf(out, "\n* also with --data-dir DIR, without a running node\n\noptions of every verb:\n");
-    option_lines(COMMON, out);
-    bytes_printf(out, "\nexit status:\n");
-    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++) {
-        bytes_printf(out, "  %zu  %s\n", i, statuses[i]);
+    for (enum verb_group group = 0; group < GROUP_OLD; group++) {
+        const char *previous = NULL;
+        bytes_printf(out, "%-20s", verb_group_title(group));
+        for (size_t i = 0; i < verb_specs_count; i++) {
+            const char *name = verb_specs[i].name;
+            if (verb_specs[i].group == group && (previous == NULL || !is_of_family(name, previous))) {
+                bytes_printf(out, "%s%.*s", previous == NULL ? "" : ", ", (int)family_size(name), name);
+                previous = name;
+            }
+        }
+        bytes_printf(out, "\n");
     }
-    bytes_printf(out, "\n'shardgate help VERB' says more about one.\n");
+    bytes_printf(out, "\nexamples:\n");
+    for (size_t i = 0; i < sizeof first_steps / sizeof first_steps[0]; i++) {
+        bytes_printf(out, "  shardgate %s\n", verb_named(first_steps[i])->example);
+    }
+    bytes_printf(out, "\n'shardgate help files' lists the verbs that begin with a word.\n"
+                      "'shardgate help files show' explains one verb. 'shardgate help --all' lists all.\n");
 }
 
-/* --- For programs: manual pages are made of it ------------------------------------------------ */
+static void put_verb_line(const struct verb_spec *v, const char *name, struct bytes *out)
+{
+    char words[GRAMMAR_WORDS_SIZE];
+    char left[LEFT_SIZE];
 
-static json_t *option_names(uint64_t set)
+    (void)snprintf(left, sizeof left, "%s %s", name, grammar_words(v, words));
+    bytes_printf(out, "  %-32s  ", left);
+    bytes_printf(out, name == v->name ? "%s" : "Same as '%s'", name == v->name ? v->summary : v->name);
+    bytes_printf(out, "%s\n", v->where == VERB_BOTH ? " *" : "");
+}
+
+/* Append a line for each verb of this group whose first word is family, or for all of them if family is NULL. */
+static void put_group(enum verb_group group, const char *family, struct bytes *out)
+{
+    for (size_t i = 0; i < verb_specs_count; i++) {
+        const struct verb_spec *v = &verb_specs[i];
+        const char *name = v->group == group ? v->name : group == GROUP_OLD ? v->alias : NULL;
+        if (name != NULL && (family == NULL || is_of_family(name, family))) {
+            put_verb_line(v, name, out);
+        }
+    }
+}
+
+#define OFFLINE_NOTE "\n* also works without a running node, with --data-dir DIR\n"
+
+static void put_all(struct bytes *out)
+{
+    bytes_printf(out, "usage: shardgate VERB [options]\n");
+    for (enum verb_group group = 0; group < GROUP_HIDDEN; group++) {
+        bytes_printf(out, "\n%s:\n", verb_group_title(group));
+        put_group(group, NULL, out);
+    }
+    bytes_printf(out, OFFLINE_NOTE "\noptions of every verb:\n");
+    put_options(NULL, common_args, out);
+    bytes_printf(out, "\nexit status:\n");
+    for (size_t i = 0; i < CLI_EXITS; i++) {
+        bytes_printf(out, "  %zu  %s\n", i, exit_statuses[i].meaning);
+    }
+}
+
+/* Return false, and append nothing, if no verb begins with this word. */
+static bool put_family(const char *family, struct bytes *out)
+{
+    for (enum verb_group group = 0; group < GROUP_HIDDEN; group++) {
+        put_group(group, family, out);
+    }
+    if (out->n == 0) {
+        return false;
+    }
+    bytes_printf(out, "%s\n'shardgate help %s VERB' explains one of them.\n",
+                 memchr(out->p, '*', out->n) != NULL ? OFFLINE_NOTE : "", family);
+    return true;
+}
+
+/* --- As JSON, for programs and the manual page ------------------------------------------------------------ */
+
+static void append(json_t *list, json_t *element)
+{
+    CHECK(json_array_append_new(list, element) == 0);
+}
+
+static json_t *option_list(const struct verb_arg *args)
 {
     json_t *names = json_array();
-    for (unsigned i = 0; i < OPTIONS; i++) {
-        if ((set & OPTION_BIT(i)) != 0) {
-            CHECK(json_array_append_new(names, json_string(args_options()[i].name)) == 0);
+    FOR_EACH_ARG (arg, args) {
+        if (arg->option != OPTION_NONE) {
+            append(names, json_string(option_names[arg->option].name));
         }
     }
     return names;
 }
 
-static json_t *verb_document(const struct cli_verb *v)
+static json_t *verb_document(const struct verb_spec *v, const char *name)
 {
-    json_t *o = json_pack("{s:s,s:s,s:s,s:s*,s:b,s:o}", "name", v->name, "words", v->words, "help", v->help,
-                          "example", verbs_example(v), "offline", v->where == VERB_BOTH, "options",
-                          option_names(v->options));
-    CHECK(o != NULL);
-    return o;
+    char words[GRAMMAR_WORDS_SIZE];
+    json_t *arguments = json_array();
+
+    FOR_EACH_ARG (arg, v->args) {
+        if (arg->word != NULL || arg->option != OPTION_NONE) {
+            append(arguments,
+                   json_pack("{s:s*,s:s*,s:s*,s:b,s:s}", "word", arg->word, "option",
+                             option_names[arg->option].name, "value", verb_arg_placeholder(arg), "required",
+                             arg->word != NULL ? !arg->is_optional : arg->is_required, "help", arg->help));
+        }
+    }
+    return json_pack("{s:s,s:s,s:s,s:s,s:b,s:o,s:o,s:s,s:s*}", "name", name, "words", grammar_words(v, words),
+                     "help", v->summary, "example", v->example, "offline", v->where == VERB_BOTH, "options",
+                     option_list(v->args), "arguments", arguments, "group",
+                     verb_group_title(name == v->name ? v->group : GROUP_OLD), "alias_of",
+                     name == v->name ? NULL : v->name);
 }
 
-/* The table of verbs, or one of them (else NULL), and every option. */
-static json_t *help_document(const struct cli_verb *only)
+/* An option that is not common gets the description of the first verb that takes it. */
+static json_t *option_document(enum verb_option option)
+{
+    const struct option_name *o = &option_names[option];
+    const char letter[2] = {o->letter, '\0'};
+    const struct verb_arg *arg = NULL;
+
+    for (size_t i = 0; arg == NULL && i < verb_specs_count; i++) {
+        arg = grammar_option(&verb_specs[i], option);
+    }
+    CHECK(arg != NULL);
+    return json_pack("{s:s,s:s*,s:s*,s:s}", "name", o->name, "letter", o->letter == 0 ? NULL : letter,
+                     "value", o->value, "help", arg->help);
+}
+
+/* Describe the verb of this name, or every verb if name is NULL. */
+static json_t *help_document(const char *name)
 {
     json_t *list = json_array();
     json_t *options = json_array();
-    json_t *ends = json_array();
+    json_t *statuses = json_array();
 
-    for (size_t i = 0; i < sizeof statuses / sizeof statuses[0]; i++) {
-        CHECK(json_array_append_new(ends, json_string(statuses[i])) == 0);
-    }
-    for (size_t i = 0; i < verbs_count; i++) {
-        if (only == NULL || only == &verbs[i]) {
-            CHECK(json_array_append_new(list, verb_document(&verbs[i])) == 0);
+    for (size_t i = 0; i < verb_specs_count; i++) {
+        const struct verb_spec *v = &verb_specs[i];
+        if (v->group != GROUP_HIDDEN && (name == NULL || name == v->name)) {
+            append(list, verb_document(v, v->name));
+        }
+        if (v->alias != NULL && (name == NULL || name == v->alias)) {
+            append(list, verb_document(v, v->alias));
         }
     }
-    for (unsigned i = 0; i < OPTIONS; i++) {
-        const struct option_row *r = &args_options()[i];
-        const char letter[2] = {r->letter, '\0'};
-        CHECK(json_array_append_new(options, json_pack("{s:s,s:s*,s:s*,s:s}", "name", r->name, "letter",
-                                                       r->letter == 0 ? NULL : letter, "value", r->value,
-                                                       "help", r->help)) == 0);
+    for (enum verb_option option = OPTION_NONE + 1; option < OPTIONS; option++) {
+        append(options, option_document(option));
+    }
+    for (size_t i = 0; i < CLI_EXITS; i++) {
+        append(statuses, json_string(exit_statuses[i].meaning));
     }
     json_t *o = json_pack("{s:i,s:s,s:o,s:o,s:o,s:o}", "v", 1, "version", SHARDGATE_VERSION_TEXT, "verbs",
-                          list, "options", options, "common", option_names(COMMON), "statuses", ends);
+                          list, "options", options, "common", option_list(common_args), "statuses", statuses);
     CHECK(o != NULL);
     return o;
 }
 
 enum cli_exit run_help(struct cli *c)
 {
-    const struct cli_verb *v = NULL;
-    struct bytes out = BYTES_NONE;
-    char why[256];
+    const char *const *words = c->args.words;
+    const char *name = NULL;
     size_t used;
+    const struct verb_spec *v = grammar_find(words, c->args.words_count, &name, &used);
+    bool is_text = c->args.output == OUTPUT_TEXT;
+    struct bytes out = BYTES_NONE;
 
-    if (c->args.words_count > 0) {
-        v = verbs_find(c->args.words, c->args.words_count, &used);
-        if (v == NULL && c->args.words_count == 1 && c->args.output == OUTPUT_TEXT &&
-            verb_lines(c->args.words[0], &out) > 0) {
-            bytes_printf(&out, "\n'shardgate help %s VERB' says more about one.\n", c->args.words[0]);
-            cli_write(span_bytes(&out));
-            bytes_release(&out);
-            return CLI_DONE;
-        }
-        if (v == NULL) {
-            verbs_explain(c->args.words, c->args.words_count, why, sizeof why);
-            return cli_fail(c, CLI_USAGE, "%s", why);
-        }
+    if (v == NULL && c->args.words_count > 0 &&
+        !(c->args.words_count == 1 && is_text && put_family(words[0], &out))) {
+        char why[256];
+        grammar_explain(words, c->args.words_count, why, sizeof why);
+        return cli_fail(c, CLI_USAGE, "%s", why);
     }
-    if (c->args.output != OUTPUT_TEXT) {
-        json_t *o = help_document(v);
+    if (!is_text) {
+        json_t *o = help_document(name);
         cli_show(c, o);
         json_decref(o);
-        return CLI_DONE;
+    } else if (v != NULL) {
+        help_verb(v, name, &out);
+    } else if (c->args.words_count == 0) {
+        (c->args.option[OPTION_ALL] != NULL ? put_all : help_overview)(&out);
     }
-    help_text(v, &out);
     cli_write(span_bytes(&out));
     bytes_release(&out);
     return CLI_DONE;

@@ -9,6 +9,7 @@
 
 #include "supervisor/cli/output/progress.h"
 #include "supervisor/cli/output/screen.h"
+#include "supervisor/cli/output/sentence.h"
 #include "supervisor/cli/verbs.h"
 
 /* Signals belong to the process, so this does. */

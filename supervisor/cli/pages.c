@@ -37,7 +37,7 @@ void pages_init(struct pages *p, struct cli *c, struct aba shard)
 
     *p = (struct pages){.cli = c,
                         .shard = shard,
-                        .key = c->verb->layout->lists[0].key,
+                        .key = c->layout->lists[0].key,
                         .has_limit = limit != NULL,
                         .left = UINT64_MAX,
                         .more = true};
@@ -50,22 +50,14 @@ void pages_init(struct pages *p, struct cli *c, struct aba shard)
 struct request pages_request(const struct pages *p)
 {
     struct cli *c = p->cli;
-    const char *given_limit = c->args.option[OPTION_LIMIT];
-    const char *given_from = c->args.option[OPTION_FROM];
-    struct request r;
+    struct request r = cli_request(c, c->verb->kind, p->shard);
 
     if (p->has_limit) {
-        c->args.option[OPTION_LIMIT] = arena_printf(&c->arena, "%" PRIu64, asked(p));
+        cli_argument(c, &r, "limit", arena_printf(&c->arena, "%" PRIu64, asked(p)));
     }
     if (p->is_begun) {
-        c->args.option[OPTION_FROM] = arena_printf(&c->arena, "%" PRIu64, p->next);
+        cli_argument(c, &r, "from", arena_printf(&c->arena, "%" PRIu64, p->next));
     }
-    r = cli_request(c, c->verb->kind, p->shard);
-    if (r.kind == REQUEST_FILES_SHOW) { /* A list within one file. */
-        cli_argument(c, &r, "file", c->args.words[0]);
-    }
-    c->args.option[OPTION_LIMIT] = given_limit;
-    c->args.option[OPTION_FROM] = given_from;
     return r;
 }
 
@@ -114,12 +106,12 @@ bool pages_go_on(const struct pages *p)
 
 void pages_say_more(const struct pages *p)
 {
-    bool takes_from = (p->cli->verb->options & OPTION_BIT(OPTION_FROM)) != 0;
+    bool takes_from = verb_option_arg(p->cli->verb->args, OPTION_FROM) != NULL;
 
     if (p->more && takes_from) {
-        (void)fprintf(stderr, "there may be more: --from %" PRIu64 "\n", p->next);
+        cli_note(p->cli, "there may be more: --from %" PRIu64, p->next);
     } else if (p->more) {
-        (void)fprintf(stderr, "there may be more: --limit is %s\n", p->cli->args.option[OPTION_LIMIT]);
+        cli_note(p->cli, "there may be more: --limit is %s", p->cli->args.option[OPTION_LIMIT]);
     }
 }
 

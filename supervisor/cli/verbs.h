@@ -1,4 +1,4 @@
-/* The verbs: one table, from which parsing, help and completion are made. */
+/* The functions and layouts that the CLI() column of verbs.def names. */
 #ifndef SUPERVISOR_CLI_VERBS_H
 #define SUPERVISOR_CLI_VERBS_H
 
@@ -20,34 +20,6 @@ struct layout {
 };
 #define COLUMNS(array) (array), sizeof(array) / sizeof((array)[0])
 
-enum cli_where {
-    VERB_ONLINE, /* Asks nodes only. */
-    VERB_BOTH,   /* --data-dir, too. */
-    VERB_ALONE   /* Asks nobody (or whom its word names). */
-};
-
-struct cli_verb {
-    const char *name;  /* "shards list" */
-    const char *words; /* What follows: "[ABA]" */
-    unsigned words_min, words_max;
-    uint64_t options; /* Beside those that every verb takes. */
-    enum cli_where where;
-    enum request_kind kind;
-    enum cli_exit (*run)(struct cli *c);
-    const struct layout *layout; /* NULL: the verb prints by itself. */
-    const char *help;            /* One line. */
-};
-
-extern const struct cli_verb verbs[];
-extern const size_t verbs_count;
-
-/* The verb that the first words name; used is how many they are. NULL: none. */
-const struct cli_verb *verbs_find(const char *const *words, size_t count, size_t *used);
-/* One command that uses it, without "shardgate" in front (examples.c); NULL: there is none. */
-const char *verbs_example(const struct cli_verb *v);
-/* Why the words name no verb: a sentence with the nearest one. */
-void verbs_explain(const char *const *words, size_t count, char *why, size_t why_size);
-
 /* Layouts (layouts.c). */
 extern const struct layout layout_record, layout_status, layout_nodes, layout_node, layout_shards,
     layout_shard, layout_transfers, layout_trace, layout_windows, layout_files, layout_verify, layout_events,
@@ -61,7 +33,15 @@ extern const struct layout layout_record, layout_status, layout_nodes, layout_no
 extern const struct layout layout_versions, layout_doctor, layout_journal_check;
 
 /* Functions of verbs. Each has said why when it does not answer CLI_DONE. */
-enum cli_exit run_plain(struct cli *c); /* [ABA], one request, one answer. */
+/* generic.c: verbs that need no code of their own. */
+enum cli_exit run_generic(struct cli *c);  /* Send one request, and show its answer. */
+enum cli_exit run_list(struct cli *c);     /* Show one shard's list, page by page. */
+enum cli_exit run_plan(struct cli *c);     /* Show a change of the configuration, make it, and wait for it. */
+enum cli_exit run_yaml(struct cli *c);     /* Print a configuration. */
+enum cli_exit run_download(struct cli *c); /* Write a file's bytes. */
+/* As run_generic(), and give a new reference to the answer, or NULL. */
+enum cli_exit run_and_keep(struct cli *c, json_t **answer);
+
 /* `shards list` of all nodes: what each says, by its leader where there is one. */
 enum cli_exit cli_fetch_shards(struct cli *c, json_t **out);
 enum cli_exit run_status(struct cli *c);    /* verbs_status.c */
@@ -70,20 +50,15 @@ enum cli_exit run_bundle(struct cli *c);    /* bundle.c */
 enum cli_exit run_ping(struct cli *c);      /* verbs_cluster.c */
 enum cli_exit run_apply(struct cli *c);     /* verbs_apply.c */
 enum cli_exit run_export(struct cli *c);
-enum cli_exit run_archive(struct cli *c);     /* verbs_export.c */
-enum cli_exit run_config_show(struct cli *c); /* verbs_config.c */
-enum cli_exit run_config_diff(struct cli *c);
-enum cli_exit run_config_rollback(struct cli *c);
-enum cli_exit run_shard_settings(struct cli *c); /* ABA: create, retire. */
-enum cli_exit run_key_change(struct cli *c);
+enum cli_exit run_archive(struct cli *c);         /* verbs_export.c */
+enum cli_exit run_config_diff(struct cli *c);     /* verbs_config.c */
 enum cli_exit run_hash(struct cli *c);            /* verbs_hash.c */
 enum cli_exit run_leader_transfer(struct cli *c); /* verbs_shards.c */
 enum cli_exit run_leader_show(struct cli *c);
 enum cli_exit run_shards_list(struct cli *c);
 enum cli_exit run_windows_next(struct cli *c);
-enum cli_exit run_replica_distrust(struct cli *c);
+enum cli_exit run_replica_rebuild(struct cli *c);
 enum cli_exit run_operation(struct cli *c); /* verbs_operations.c */
-enum cli_exit run_operation_show(struct cli *c);
 enum cli_exit run_operation_wait(struct cli *c);
 enum cli_exit run_shard_restore(struct cli *c); /* backup restore --shard: verbs_restore.c */
 enum cli_exit run_endpoint(struct cli *c);      /* E: show, probe. verbs_endpoints.c */
@@ -92,15 +67,11 @@ enum cli_exit run_endpoint_keys(struct cli *c);
 enum cli_exit run_each(struct cli *c);   /* [ABA], or every shard. */
 enum cli_exit run_ledger(struct cli *c); /* verbs_ledger.c */
 enum cli_exit run_find(struct cli *c);
-enum cli_exit run_submit(struct cli *c);   /* submit.c */
-enum cli_exit run_transfer(struct cli *c); /* ID: show, trace, cancel. verbs_items.c */
-enum cli_exit run_drain(struct cli *c);    /* verbs_steer.c */
-enum cli_exit run_undrain(struct cli *c);
+enum cli_exit run_submit(struct cli *c); /* submit.c */
+enum cli_exit run_cancel(struct cli *c); /* verbs_items.c */
+enum cli_exit run_drain(struct cli *c);  /* verbs_steer.c */
 enum cli_exit run_safe_to_stop(struct cli *c);
 enum cli_exit run_pin(struct cli *c);
-enum cli_exit run_unpin(struct cli *c);
-enum cli_exit run_prefer(struct cli *c);
-enum cli_exit run_pause(struct cli *c);    /* And resume. */
 enum cli_exit run_own_lane(struct cli *c); /* ABA: promote, demote. verbs_lane.c */
 enum cli_exit run_top(struct cli *c);      /* verbs_balance.c */
 /* What 'shards top' shows, of the time until wait() returns; when that is false, it ends with CLI_FAILED. */
@@ -109,27 +80,17 @@ enum cli_exit run_screen_top(struct cli *c); /* verbs_top.c */
 enum cli_exit run_rebalance(struct cli *c);
 enum cli_exit run_retry(struct cli *c);   /* ABA ID NEW_ID. submit.c */
 enum cli_exit run_correct(struct cli *c); /* The same. */
-enum cli_exit run_hold(struct cli *c);    /* shards, windows and files hold. verbs_screen.c */
 enum cli_exit run_screen(struct cli *c);  /* ABA ID...: hold, release, refuse. verbs_screen.c */
-enum cli_exit run_file(struct cli *c);    /* F: totals, cancel. */
 enum cli_exit run_file_show(struct cli *c);
-enum cli_exit run_file_get(struct cli *c);
 enum cli_exit run_file_reverse(struct cli *c);
 enum cli_exit run_file_verify(struct cli *c);
-enum cli_exit run_file_resolve(struct cli *c);
-enum cli_exit run_file_confirm(struct cli *c);
-enum cli_exit run_file_resend(struct cli *c);
 enum cli_exit run_ach_check(struct cli *c); /* verbs_ach.c */
 enum cli_exit run_ach_show(struct cli *c);
 enum cli_exit run_ach_diff(struct cli *c);
-enum cli_exit run_ach_build(struct cli *c);  /* ach_build.c */
-enum cli_exit run_users_list(struct cli *c); /* verbs_access.c */
-enum cli_exit run_user(struct cli *c);
-enum cli_exit run_user_change(struct cli *c);
+enum cli_exit run_ach_build(struct cli *c); /* ach_build.c */
 enum cli_exit run_token_create(struct cli *c);
-enum cli_exit run_token_revoke(struct cli *c);
 enum cli_exit run_roles(struct cli *c);
-enum cli_exit run_proposal(struct cli *c);
+enum cli_exit run_proposal_show(struct cli *c);
 enum cli_exit run_proposals_list(struct cli *c);
 enum cli_exit run_events(struct cli *c); /* verbs_log.c */
 enum cli_exit run_leader_history(struct cli *c);
@@ -143,17 +104,13 @@ enum cli_exit run_drill_restore(struct cli *c); /* drill_restore.c */
 enum cli_exit run_doctor(struct cli *c);        /* verbs_doctor.c */
 enum cli_exit run_bench_disk(struct cli *c);
 enum cli_exit run_bench_submit(struct cli *c); /* bench_submit.c */
-enum cli_exit run_webhook_reset(struct cli *c);
-enum cli_exit run_fsck(struct cli *c); /* verbs_store.c */
+enum cli_exit run_fsck(struct cli *c);         /* verbs_store.c */
 enum cli_exit run_compact(struct cli *c);
 enum cli_exit run_journal_dump(struct cli *c); /* verbs_directory.c */
 enum cli_exit run_journal_check(struct cli *c);
-enum cli_exit run_item(struct cli *c); /* ABA N: returns show, exceptions resolve. verbs_returns.c */
 enum cli_exit run_audit_list(struct cli *c);
 enum cli_exit run_audit_verify(struct cli *c); /* verbs_audit.c */
 enum cli_exit run_audit_export(struct cli *c);
-enum cli_exit run_inbound(struct cli *c); /* ABA N: show, retry. verbs_inbound.c */
-enum cli_exit run_inbound_get(struct cli *c);
 enum cli_exit run_inbound_put(struct cli *c);
 extern const struct layout layout_backups, layout_backup_groups, layout_plan, layout_unasked;
 struct keyring;
@@ -182,11 +139,8 @@ enum cli_exit cancel_ach_file(struct cli *c, bool *is_nowhere);
 /* NACHA files that were submitted (submit_ach.c). */
 extern const struct layout layout_submit_ach;
 
-/* What the verb's change did, as a sentence with its line end; false: it is no
- * change, and its answer is shown by its fields (sentence.c). */
-bool cli_sentence(const struct cli *c, const json_t *document, struct bytes *out);
-
-/* How to use one verb, or (NULL) what verbs there are; appended. */
-void help_text(const struct cli_verb *v, struct bytes *out);
+/* Append the one-screen overview, or the help of one verb under this name. */
+void help_overview(struct bytes *out);
+void help_verb(const struct verb_spec *v, const char *name, struct bytes *out);
 
 #endif

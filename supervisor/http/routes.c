@@ -7,175 +7,68 @@
 #include "supervisor/http/http.h"
 #include "supervisor/verbs/views/view.h"
 
-#define YAML "application/yaml"
-#define BYTES "application/octet-stream"
+#define ROUTES_PER_VERB 4
 
-/* A verb that only reads; one with a JSON object of arguments. */
-#define READ(text, verb, takes)                                                                \
-    {                                                                                          \
-        .method = "GET", .path = (text), .kind = (verb), .run = http_run_verb, .args = (takes) \
+#define VERB(name, group, ...) {__VA_ARGS__},
+#define HTTP(how, text, ...) {.method = #how, .path = (text), .answer = __VA_ARGS__},
+#define NO_HTTP(why) {.summary = (why)},
+/* In the order of verb_specs. A verb with neither a route nor a reason does not compile. */
+static const struct http_route api_routes[][ROUTES_PER_VERB] = {
+#include "supervisor/verbs/verbs.def"
+};
+
+bool http_api_next(size_t *cursor, struct http_route *out)
+{
+    for (; *cursor < verb_specs_count * ROUTES_PER_VERB; ++*cursor) {
+        const struct verb_spec *verb = &verb_specs[*cursor / ROUTES_PER_VERB];
+        const struct http_route *r = &api_routes[*cursor / ROUTES_PER_VERB][*cursor % ROUTES_PER_VERB];
+        if (r->path == NULL) {
+            continue;
+        }
+        *out = *r;
+        out->verb = verb;
+        out->kind = verb->kind;
+        out->args = verb->args;
+        out->run = r->run != NULL ? r->run : http_run_verb;
+        out->summary = r->summary != NULL ? r->summary : verb->summary;
+        if (r->body_max_bytes == 0 && strcmp(r->method, "POST") == 0) {
+            out->body_max_bytes = HTTP_ARGS_MAX_BYTES;
+        }
+        ++*cursor;
+        return true;
     }
-#define ACT(text, verb, takes)                                                                   \
-    {                                                                                            \
-        .method = "POST", .path = (text), .kind = (verb), .run = http_run_verb, .args = (takes), \
-        .body_max_bytes = HTTP_ARGS_MAX_BYTES                                                    \
-    }
-#define DECIDE(text, verb)                                                                      \
-    {                                                                                           \
-        .method = "POST", .path = (text), .kind = (verb), .run = http_run_proposal, .args = "", \
-        .body_max_bytes = HTTP_ARGS_MAX_BYTES                                                   \
-    }
-#define OPEN(text, does)                                                                      \
-    {                                                                                         \
-        .method = "GET", .path = (text), .kind = REQUEST_PING, .run = (does), .is_open = true \
-    }
+    return false;
+}
+
+const char *http_api_why_not(const struct verb_spec *verb)
+{
+    const struct http_route *first = api_routes[verb - verb_specs];
+    return first->path == NULL ? first->summary : NULL;
+}
 
 #define FORM "application/x-www-form-urlencoded"
-#define PAGE(text, does, takes)                                                                 \
-    {                                                                                           \
-        .method = "GET", .path = (text), .run = http_run_page, .args = (takes), .show = (does), \
-        .is_page = true                                                                         \
+#define PAGE(text, does, ...)                                                                       \
+    {                                                                                               \
+        .method = "GET", .path = (text), .run = http_run_page, .args = __VA_ARGS__, .show = (does), \
+        .is_page = true                                                                             \
     }
 #define PART(text, does, is)                                                                           \
     {                                                                                                  \
         .method = "GET", .path = (text), .run = (does), .type = (is), .is_open = true, .is_page = true \
     }
 
-static const struct http_route routes[] = {
-    OPEN("/ping", http_run_ping),
-    OPEN("/livez", http_run_live),
-    OPEN("/readyz", http_run_ready),
-    OPEN("/health", http_run_health),
-    {.method = "GET", .path = "/health/{aba}", .kind = REQUEST_LEADER_SHOW, .run = http_run_leader_health},
-    {.method = "GET", .path = "/metrics", .kind = REQUEST_METRICS, .run = http_run_metrics},
-
-    {.method = "POST",
-     .path = "/v1/transfers",
-     .kind = REQUEST_SUBMIT,
-     .run = http_run_submit,
-     .body_max_bytes = HTTP_BODY_MAX_BYTES},
-    READ("/v1/transfers/{aba}", REQUEST_TRANSFERS_LIST, "from limit state reveal stale"),
-    READ("/v1/transfers/{aba}/{id}", REQUEST_TRANSFERS_SHOW, "reveal stale"),
-    READ("/v1/transfers/{aba}/{id}/trace", REQUEST_TRANSFERS_TRACE, "reveal stale"),
-    {.method = "DELETE",
-     .path = "/v1/transfers/{aba}/{id}",
-     .kind = REQUEST_CANCEL,
-     .run = http_run_verb,
-     .args = "reason"},
-    ACT("/v1/transfers/{aba}/{id}/hold", REQUEST_TRANSFERS_HOLD, "reason ttl_ms"),
-    ACT("/v1/transfers/{aba}/{id}/release", REQUEST_TRANSFERS_RELEASE, "reason"),
-    ACT("/v1/transfers/{aba}/{id}/refuse", REQUEST_TRANSFERS_REFUSE, "reason"),
-    READ("/v1/find/{aba}", REQUEST_TRANSFERS_FIND, "name amount trace date from limit reveal stale"),
-    READ("/v1/ledger/{aba}", REQUEST_LEDGER, "date stale"),
-
-    READ("/v1/returns/{aba}", REQUEST_RETURNS_LIST, "from limit stale"),
-    READ("/v1/limits/{aba}", REQUEST_LIMITS_SHOW, "stale"),
-    READ("/v1/return-rates/{aba}", REQUEST_RETURNS_RATES, "stale"),
-    READ("/v1/returns/{aba}/{id}", REQUEST_RETURNS_SHOW, "reveal stale"),
-    READ("/v1/changes/{aba}", REQUEST_CHANGES_LIST, "from limit stale"),
-    READ("/v1/exceptions/{aba}", REQUEST_EXCEPTIONS_LIST, "from limit stale"),
-    ACT("/v1/exceptions/{aba}/{id}/resolve", REQUEST_EXCEPTIONS_RESOLVE, "as reason"),
-    ACT("/v1/returns/{aba}/{id}/dishonor", REQUEST_RETURNS_DISHONOR, "as reason"),
-    ACT("/v1/returns/{aba}/{id}/contest", REQUEST_RETURNS_CONTEST, "as date"),
-    ACT("/v1/returns/{aba}/{id}/allow", REQUEST_RECEIVERS_ALLOW, "reason"),
-
-    READ("/v1/windows/{aba}", REQUEST_WINDOWS_LIST, "from limit stale"),
-    ACT("/v1/windows/{aba}/close", REQUEST_WINDOWS_CLOSE, "window reason"),
-    ACT("/v1/windows/{aba}/release", REQUEST_WINDOWS_RELEASE, "window reason"),
-    ACT("/v1/windows/{aba}/hold", REQUEST_WINDOWS_HOLD, "window reason ttl_ms"),
-
-    {.method = "POST",
-     .path = "/v1/files",
-     .kind = REQUEST_SUBMIT,
-     .run = http_run_files,
-     .args = "routing_number lenient dry_run",
-     .takes = BYTES,
-     .body_max_bytes = HTTP_BODY_MAX_BYTES},
-    READ("/v1/files/{aba}", REQUEST_FILES_LIST, "from limit stale"),
-    READ("/v1/files/{aba}/{file}", REQUEST_FILES_SHOW, "members from limit reveal stale"),
-    {.method = "GET",
-     .path = "/v1/files/{aba}/{file}/bytes",
-     .kind = REQUEST_FILES_GET,
-     .run = http_run_verb,
-     .args = "from sent stale",
-     .type = BYTES},
-    READ("/v1/files/{aba}/{file}/verify", REQUEST_FILES_VERIFY, "stale"),
-    READ("/v1/files/{aba}/{file}/totals", REQUEST_FILES_TOTALS, "stale"),
-    ACT("/v1/files/{aba}/{file}/hold", REQUEST_FILES_HOLD, "reason ttl_ms"),
-    ACT("/v1/files/{aba}/{file}/release", REQUEST_FILES_RELEASE, "reason"),
-    ACT("/v1/files/{aba}/{file}/resolve", REQUEST_FILES_RESOLVE, "as reason"),
-    ACT("/v1/files/{aba}/{file}/confirm", REQUEST_FILES_CONFIRM, "reason"),
-    ACT("/v1/files/{aba}/{file}/resend", REQUEST_FILES_RESEND, "reason"),
-    ACT("/v1/files/{aba}/{file}/requeue", REQUEST_FILES_REQUEUE, "entries reason"),
-    ACT("/v1/files/{aba}/{file}/reverse", REQUEST_FILES_REVERSE, "from"),
-    {.method = "DELETE",
-     .path = "/v1/files/{aba}/{file}",
-     .kind = REQUEST_FILES_CANCEL,
-     .run = http_run_verb,
-     .args = "reason"},
-
-    {.method = "GET",
-     .path = "/v1/events",
-     .kind = REQUEST_EVENTS,
-     .run = http_run_events,
-     .args = "routing_number kind"},
-    READ("/v1/events/{aba}", REQUEST_EVENTS, "from limit stale"),
-    READ("/v1/audit", REQUEST_AUDIT_LIST, "from limit by verb since stale"),
-    READ("/v1/webhooks/{aba}", REQUEST_WEBHOOKS_LIST, "stale"),
-    ACT("/v1/webhooks/{aba}/{webhook}/reset", REQUEST_WEBHOOKS_RESET, "from reason"),
-
-    READ("/v1/inbound/{aba}", REQUEST_INBOUND_LIST, "from limit stale"),
-    READ("/v1/inbound/{aba}/{file}", REQUEST_INBOUND_SHOW, "stale"),
-    {.method = "GET",
-     .path = "/v1/inbound/{aba}/{file}/bytes",
-     .kind = REQUEST_INBOUND_GET,
-     .run = http_run_verb,
-     .args = "from stale",
-     .type = BYTES},
-    ACT("/v1/inbound/{aba}/look", REQUEST_INBOUND_LOOK, ""),
-    ACT("/v1/inbound/{aba}/{file}/retry", REQUEST_INBOUND_RETRY, ""),
-
-    READ("/v1/proposals", REQUEST_PROPOSALS_LIST, NULL),
-    {.method = "GET", .path = "/v1/proposals/{id}", .kind = REQUEST_PROPOSALS_SHOW, .run = http_run_proposal},
-    DECIDE("/v1/proposals/{id}/approve", REQUEST_PROPOSALS_APPROVE),
-    DECIDE("/v1/proposals/{id}/reject", REQUEST_PROPOSALS_REJECT),
-    READ("/v1/shards/{aba}/proposals", REQUEST_PROPOSALS_LIST, NULL),
-
-    {.method = "GET", .path = "/v1", .run = http_run_routes},
-    READ("/v1/status", REQUEST_STATUS, NULL),
-    READ("/v1/nodes", REQUEST_NODES_LIST, NULL),
-    READ("/v1/node", REQUEST_NODES_SHOW, NULL),
-    ACT("/v1/nodes/{node}/drain", REQUEST_DRAIN, "reason ttl_ms force"),
-    ACT("/v1/nodes/{node}/undrain", REQUEST_UNDRAIN, NULL),
-    READ("/v1/shards", REQUEST_SHARDS_LIST, "node unhealthy from limit"),
-    READ("/v1/shards/{aba}", REQUEST_SHARDS_SHOW, "stale"),
-    ACT("/v1/shards/{aba}/hold", REQUEST_SHARDS_HOLD, "reason ttl_ms stream"),
-    ACT("/v1/shards/{aba}/release", REQUEST_SHARDS_RELEASE, "reason stream"),
-    READ("/v1/leaders", REQUEST_LEADERS, NULL),
-    READ("/v1/leaders/{aba}", REQUEST_LEADER_SHOW, NULL),
-    ACT("/v1/leaders/{aba}", REQUEST_LEADER_TRANSFER, "to force"),
-    READ("/v1/endpoints", REQUEST_ENDPOINTS_LIST, "from limit"),
-    READ("/v1/endpoints/{endpoint}", REQUEST_ENDPOINTS_SHOW, NULL),
-
-    {.method = "GET", .path = "/v1/config", .kind = REQUEST_EXPORT, .run = http_run_verb, .type = YAML},
-    {.method = "POST",
-     .path = "/v1/config",
-     .kind = REQUEST_APPLY,
-     .run = http_run_apply,
-     .args = "dry_run allow",
-     .takes = YAML,
-     .body_max_bytes = CONFIG_SIZE_MAX_BYTES},
-
+static const struct http_route page_routes[] = {
     PART("/ui", http_run_to_page, NULL),
     PAGE("/ui/", http_show_today, NULL),
-    PAGE("/ui/shards", http_show_shards, "find node close page"),
+    PAGE("/ui/shards", http_show_shards,
+         HTTP_ARGS(HTTP_ARG("find"), HTTP_ARG("node"), HTTP_ARG("close"), HTTP_ARG("page"))),
     PAGE("/ui/shards/{aba}", http_show_shard, NULL),
-    PAGE("/ui/files", http_show_files, "page"),
-    PAGE("/ui/files/{aba}", http_show_shard_files, "from"),
+    PAGE("/ui/files", http_show_files, HTTP_ARGS(HTTP_ARG("page"))),
+    PAGE("/ui/files/{aba}", http_show_shard_files, HTTP_ARGS(HTTP_ARG("from"))),
     PAGE("/ui/files/{aba}/{file}", http_show_file, NULL),
-    PAGE("/ui/holds", http_show_holds, "page"),
-    PAGE("/ui/returns", http_show_returns, "page"),
-    PAGE("/ui/events", http_show_events, "page"),
+    PAGE("/ui/holds", http_show_holds, HTTP_ARGS(HTTP_ARG("page"))),
+    PAGE("/ui/returns", http_show_returns, HTTP_ARGS(HTTP_ARG("page"))),
+    PAGE("/ui/events", http_show_events, HTTP_ARGS(HTTP_ARG("page"))),
     PAGE("/ui/events/{aba}", http_show_shard_events, NULL),
     PAGE("/ui/nodes", http_show_nodes, NULL),
     {.method = "GET", .path = "/ui/live", .run = http_run_events, .is_page = true},
@@ -238,43 +131,16 @@ static bool take_parts(struct http_visit *v, char *why, size_t why_size)
             continue;
         }
         if (!span_eq(part, span_str("{aba}"))) {
-            v->args[v->args_count++] = (struct request_arg){span_of(part.p + 1, part.n - 2), value};
+            struct span name = span_of(part.p + 1, part.n - 2);
+            const struct verb_arg *arg = http_route_param(v->route, name);
+            v->args[v->args_count++] =
+                arg == NULL
+                    ? (struct request_arg){name, value}
+                    : (struct request_arg){span_str(arg->wire),
+                                           verb_arg_wire_value(arg, value, &v->arena, &v->routing_number)};
         } else if (aba_parse(value, &v->routing_number, &wrong) != SG_OK) {
             (void)snprintf(why, why_size, "the routing number in the address: %s", wrong);
             return false;
-        }
-    }
-    return true;
-}
-
-const char *http_route_type(const struct http_route *r)
-{
-    return r->takes != NULL ? r->takes : "application/json";
-}
-
-bool http_route_takes(const struct http_route *r, struct span name)
-{
-    const char *words = r->args;
-    while (words != NULL && *words != '\0') {
-        size_t n = strcspn(words, " ");
-        if (name.n == n && memcmp(name.p, words, n) == 0) {
-            return true;
-        }
-        words += n + (words[n] == ' ');
-    }
-    return false;
-}
-
-/* Nobody may mean "only tell me" by dry_run=True and have it done. */
-bool http_judge_flag(const struct request_arg *arg, bool *is_given)
-{
-    static const char *const flags[] = {"dry_run", "stale",     "reveal", "members",
-                                        "sent",    "unhealthy", "force"};
-    *is_given = true;
-    for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
-        if (span_is(arg->name, flags[i])) {
-            *is_given = !span_is(arg->value, "false");
-            return !*is_given || span_is(arg->value, "true");
         }
     }
     return true;
@@ -285,18 +151,8 @@ static bool judge_args(struct http_visit *v, char *why, size_t why_size)
     size_t count = 0;
     for (size_t i = 0; i < v->target.args_count; i++) {
         const struct request_arg *arg = &v->target.args[i];
-        char name[NAME_SIZE_MAX + 1];
-        bool is_given;
-        if (!http_route_takes(v->route, arg->name)) {
-            (void)snprintf(why, why_size, "there is no argument '%s' here: %s%s",
-                           span_cstr(arg->name, name, sizeof name),
-                           v->route->args == NULL ? "it takes none" : "it takes ",
-                           v->route->args == NULL ? "" : v->route->args);
-            return false;
-        }
-        if (!http_judge_flag(arg, &is_given)) {
-            (void)snprintf(why, why_size, "%s: true or false is expected",
-                           span_cstr(arg->name, name, sizeof name));
+        bool is_given = false;
+        if (!http_route_check(v->route, arg, &is_given, why, why_size)) {
             return false;
         }
         v->target.args[count] = *arg;
@@ -306,42 +162,40 @@ static bool judge_args(struct http_visit *v, char *why, size_t why_size)
     return true;
 }
 
-/* All that this port has, in order; NULL behind the last one. */
-static const struct http_route *route_at(const struct http_visit *v, size_t i)
+/* Take r as the visit's route if both path and method match. If only the path does, add the method to allowed. */
+static void match(struct http_visit *v, const struct http_route *r, struct bytes *allowed)
 {
-    const size_t own = sizeof routes / sizeof routes[0];
-    size_t others = 0;
-    if (i < own) {
-        return &routes[i];
+    if (v->route != NULL || !is_path(r->path, &v->target)) {
+        return;
     }
-    const struct http_route *more = http_options_of(v)->gateway == NULL ? NULL : http_gateway_routes(&others);
-    return i - own < others ? &more[i - own] : NULL;
-}
-
-/* Methods of this path, for the header Allow. */
-static const char *methods_of(struct http_visit *v)
-{
-    struct bytes list = BYTES_NONE;
-    const struct http_route *r;
-    for (size_t i = 0; (r = route_at(v, i)) != NULL; i++) {
-        if (is_path(r->path, &v->target)) {
-            bytes_printf(&list, "%s%s", list.n == 0 ? "" : ", ", r->method);
-        }
+    if (strcmp(r->method, v->x->method) == 0) {
+        struct http_route *copy = arena_alloc(&v->arena, sizeof *copy);
+        *copy = *r;
+        v->route = copy;
+    } else {
+        bytes_printf(allowed, "%s%s", allowed->n == 0 ? "" : ", ", r->method);
     }
-    const char *text = list.n == 0 ? NULL : arena_cstr(&v->arena, span_bytes(&list));
-    bytes_release(&list);
-    return text;
 }
 
 enum sg_err http_route_find(struct http_visit *v, const char **allow, char *why, size_t why_size)
 {
-    const struct http_route *r;
-    for (size_t i = 0; v->route == NULL && (r = route_at(v, i)) != NULL; i++) {
-        if (strcmp(r->method, v->x->method) == 0 && is_path(r->path, &v->target)) {
-            v->route = r;
-        }
+    size_t gateway_count = 0;
+    const struct http_route *gateway =
+        http_options_of(v)->gateway == NULL ? NULL : http_gateway_routes(&gateway_count);
+    struct bytes allowed = BYTES_NONE;
+    struct http_route r;
+
+    for (size_t at = 0; v->route == NULL && http_api_next(&at, &r);) {
+        match(v, &r, &allowed);
     }
-    *allow = v->route == NULL ? methods_of(v) : NULL;
+    for (size_t i = 0; i < sizeof page_routes / sizeof page_routes[0]; i++) {
+        match(v, &page_routes[i], &allowed);
+    }
+    for (size_t i = 0; i < gateway_count; i++) {
+        match(v, &gateway[i], &allowed);
+    }
+    *allow = v->route == NULL && allowed.n > 0 ? arena_cstr(&v->arena, span_bytes(&allowed)) : NULL;
+    bytes_release(&allowed);
     if (v->route == NULL && *allow == NULL && v->target.is_folder) {
         (void)snprintf(why, why_size, "there is nothing at this address: is there a '/' too many?");
         return SG_INVALID;
@@ -362,19 +216,16 @@ enum sg_err http_route_find(struct http_visit *v, const char **allow, char *why,
 void http_run_routes(struct http_visit *v)
 {
     json_t *list = json_array();
-    for (size_t i = 0; i < sizeof routes / sizeof routes[0]; i++) {
-        const struct http_route *r = &routes[i];
-        if (r->is_page) {
-            continue; /* For people, and as they like it best: nothing that programs may rely on. */
-        }
-        const char *words = r->args != NULL && r->body_max_bytes != HTTP_ARGS_MAX_BYTES ? r->args : "";
+    struct http_route r;
+
+    for (size_t at = 0; http_api_next(&at, &r);) {
         json_t *args = json_array();
-        while (*words != '\0') {
-            size_t n = strcspn(words, " ");
-            view_append(args, json_stringn(words, n));
-            words += n + (words[n] == ' ');
+        FOR_EACH_ARG (arg, r.body_max_bytes == HTTP_ARGS_MAX_BYTES ? NULL : r.args) {
+            if (http_route_offers(&r, arg)) {
+                view_append(args, json_string(arg->wire));
+            }
         }
-        view_append(list, json_pack("{s:s,s:s,s:o}", "method", r->method, "path", r->path, "args", args));
+        view_append(list, json_pack("{s:s,s:s,s:o}", "method", r.method, "path", r.path, "args", args));
     }
     http_give_json(v, 200, json_pack("{s:i,s:o}", "v", 1, "routes", list));
 }

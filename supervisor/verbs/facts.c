@@ -1,9 +1,18 @@
 /* The columns of the table that need nothing of a node. */
 #include "supervisor/verbs/table.h"
 
-#define FACTS_ROW(kind, where, repeat, right, run, done_before, view) [kind] = {kind, where, repeat, right},
-static const struct verb_facts facts[REQUEST_KINDS] = {VERB_TABLE(FACTS_ROW)};
-#undef FACTS_ROW
+#include "proto/proposal.h"
+
+#define REQUEST(id, place, repeats, role, ...)  \
+    [REQUEST_##id] = {.kind = REQUEST_##id,     \
+                      .where = VERB_##place,    \
+                      .repeat = VERB_##repeats, \
+                      .right = RIGHT_##role,    \
+                      __VA_ARGS__},
+#define FACT(member, value) .member = (value),
+static const struct verb_facts facts[REQUEST_KINDS] = {
+#include "supervisor/verbs/verbs.def"
+};
 
 const struct verb_facts *verb_facts(enum request_kind kind)
 {

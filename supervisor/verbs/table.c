@@ -3,10 +3,18 @@
 
 #include "supervisor/verbs/verbs.h"
 
-#define VERB_ROW(kind, where, repeat, right, run, done_before, view) \
-    [kind] = {{kind, where, repeat, right}, run, done_before},
-static const struct verb verbs[REQUEST_KINDS] = {VERB_TABLE(VERB_ROW)};
-#undef VERB_ROW
+#define REQUEST(id, place, repeats, role, ...)        \
+    [REQUEST_##id] = {.facts.kind = REQUEST_##id,     \
+                      .facts.where = VERB_##place,    \
+                      .facts.repeat = VERB_##repeats, \
+                      .facts.right = RIGHT_##role,    \
+                      __VA_ARGS__},
+#define FACT(member, value) .facts.member = (value),
+#define RUN(function) .run = (function),
+#define DONE_BEFORE(function) .done_before = (function),
+static const struct verb verbs[REQUEST_KINDS] = {
+#include "supervisor/verbs/verbs.def"
+};
 
 const struct verb *verbs_table(void)
 {

@@ -126,8 +126,9 @@ MUST_USE bool requeue_fill(struct call *c, struct lane_slot *s, struct command *
 uint64_t verb_file_number(struct call *c, struct lane_slot *s);
 /* --- verbs_inbound.c --------------------------------------------------------------- */
 /* inbound put and retry as a command. false: the call has been answered. */
-MUST_USE bool inbound_fill(struct call *c, struct command *out);
-MUST_USE bool retention_fill(struct call *c, struct command *out); /* retention exported: verbs_retention.c */
+MUST_USE bool inbound_fill(struct call *c, struct lane_slot *s, struct command *out);
+MUST_USE bool retention_fill(struct call *c, struct lane_slot *s,
+                             struct command *out); /* retention exported: verbs_retention.c */
 /* --- verbs_reverse.c --------------------------------------------------------------- */
 void verb_files_reverse(struct call *c, struct lane_slot *slot);
 /* --- verbs_audit.c: the audit trail ----------------------------------------------- */

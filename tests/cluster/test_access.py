@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import re
 import ssl
 import subprocess
@@ -15,10 +16,9 @@ ROLES = ["submit", "read", "reveal", "operate", "release", "configure", "audit",
 
 
 def table():
-    """(kind, where, role) of each verb, as supervisor/verbs/table.h says."""
-    with open(f"{ROOT}/supervisor/verbs/table.h", encoding="utf-8") as f:
-        text = re.sub(r"\\\\\n\s*", "", f.read())
-    rows = re.findall(r"X\((REQUEST_\w+), (VERB_\w+), VERB_\w+,\s*RIGHT_(\w+),", text)
+    """(kind, where, role) of each verb, as supervisor/verbs/verbs.def says."""
+    text = "".join(path.read_text(encoding="utf-8") for path in pathlib.Path(ROOT, "supervisor/verbs/table").glob("*.def"))
+    rows = [(f"REQUEST_{kind}", f"VERB_{where}", role) for kind, where, role in re.findall(r"REQUEST\((\w+), (\w+), \w+, (\w+),", text)]
     check(len(rows) > 40, f"{len(rows)} verbs")
     return [(kind, where, role.lower()) for kind, where, role in rows]
 

@@ -24,10 +24,8 @@ DRILLS = ("leader-kill", "pause", "partition", "quorum-loss")
 
 
 def listed(c):
-    """{verb: may it read a directory?} of `shardgate help`."""
-    rows = re.findall(r"^  ((?:[a-z][a-z-]*)(?: [a-z][a-z-]*)?) .*?( \*)?$", c.run("help").stdout.partition("\n* also")[0], re.M)
-    groups = {verb.split()[0] for verb, _ in rows if sum(v.split()[0] == verb.split()[0] for v, _ in rows) > 1}
-    return {verb if verb.split()[0] in groups else verb.split()[0]: bool(star) for verb, star in rows}
+    """{verb: may it read a directory?} of `shardgate help`, without aliases."""
+    return {verb["name"]: verb["offline"] for verb in c.ask("help")["verbs"] if "alias_of" not in verb}
 
 
 class Operator:

@@ -155,7 +155,8 @@ class Player:
 
     def do_verbs(self):
         """Return every verb, alone and with each of its options."""
-        listed = re.findall(r"^  ([a-z][a-z-]*(?: [a-z][a-z-]*)?)(?=  | [A-Z[]| bash)", self.stage.run("help").stdout, re.M)
+        text = self.stage.cli("help", "--all").stdout or self.stage.run("help").stdout  # Up to 0.2.0 plain help lists all.
+        listed = re.findall(r"^  ([a-z][a-z-]*(?: [a-z][a-z-]*)?)(?=  | [A-Z[]| bash)", text, re.M)
         names = set()
         for verb in (name.removesuffix(" bash") for name in listed):
             options = re.findall(r"^  (?:(-\w), |    )(--[a-z-]+)", self.stage.cli("help", *verb.split()).stdout, re.M)

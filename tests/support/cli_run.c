@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "supervisor/cli/grammar.h"
+
 #define SHARDS "{\"v\":1,\"shards\":[{\"routing_number\":\"121042882\"},{\"routing_number\":\"231380104\"}]}"
 
 static void note(struct cli_run *f, const struct request *r)
@@ -223,4 +225,23 @@ void cli_run_input(const struct cli_run *f, const char *text)
     CHECK(file != NULL);
     CHECK(fputs(text, file) >= 0);
     CHECK(fclose(file) == 0);
+}
+
+bool cli_takes(int argc, char *const *argv, struct cli *out)
+{
+    struct args *a = &out->args;
+    char why[256];
+    size_t used = 0;
+
+    *out = (struct cli){.arena = ARENA_INIT};
+    if (args_parse(argc, argv, a, why, sizeof why) != SG_OK) {
+        (void)fprintf(stderr, "%s\n", why);
+        return false;
+    }
+    out->verb = grammar_find(a->words, a->words_count, &out->name, &used);
+    a->words_count -= used;
+    memmove((void *)a->words, (const void *)(a->words + used), a->words_count * sizeof *a->words);
+    bool is_valid = out->verb != NULL && grammar_check(out) == CLI_DONE;
+    arena_release(&out->arena);
+    return is_valid;
 }

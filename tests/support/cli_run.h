@@ -46,6 +46,8 @@ int cli_run_drop(void **state);
 
 /* line ends with NULL and does not name the program. */
 enum cli_exit cli_run(struct cli_run *f, const char *const *line);
+/* Parse and check a command line as the tool does, and run nothing. Return false if the tool would refuse it. */
+bool cli_takes(int argc, char *const *argv, struct cli *out);
 void cli_run_input(const struct cli_run *f, const char *text);
 
 #endif

@@ -51,7 +51,7 @@ static const struct http_route routes[] = {
      .path = "/shards/{key}/pipeline/{directory}/file-uploaded",
      .kind = REQUEST_WEBHOOKS_RESET,
      .run = http_gateway_tell,
-     .args = "filename",
+     .args = HTTP_ARGS(HTTP_ARG("filename")),
      .takes = HTTP_ANY_TYPE,
      .body_max_bytes = HTTP_ARGS_MAX_BYTES},
     /* Whoever watches its processes asks these, and ends those that do not answer. */

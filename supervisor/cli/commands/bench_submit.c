@@ -144,7 +144,7 @@ static enum cli_exit tell(struct bench *b, size_t clients_count, uint64_t took_u
 }
 
 /* cli.c has judged it. */
-static uint64_t number_or(const struct cli *c, enum cli_option option, uint64_t otherwise)
+static uint64_t number_or(const struct cli *c, enum verb_option option, uint64_t otherwise)
 {
     uint64_t n;
     return c->args.option[option] != NULL && args_number(c->args.option[option], &n) ? n : otherwise;

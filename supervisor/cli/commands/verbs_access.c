@@ -16,147 +16,14 @@
 #define DAY_S 86400
 #define EXPIRES_DAYS 90
 
-static const char *kind_of(const struct cli *c)
-{
-    return strncmp(c->verb->name, "services", strlen("services")) == 0 ? "service/" : "user/";
-}
-
-/* "services add payroll" is about service/payroll. In the arena. */
-static const char *named(struct cli *c)
-{
-    const char *word = c->args.words[0];
-    const char *kind = kind_of(c);
-    bool is_whole = strncmp(word, kind, strlen(kind)) == 0;
-    return arena_printf(&c->arena, "%s%s", is_whole ? "" : kind, word);
-}
-
-static enum cli_exit ask_and_show(struct cli *c, const struct request *r)
-{
-    json_t *document;
-    enum cli_exit status = cli_fetch(c, r, &document);
-    if (status == CLI_DONE) {
-        cli_show(c, document);
-    }
-    json_decref(document);
-    return status;
-}
-
-enum cli_exit run_users_list(struct cli *c)
-{
-    struct request r = cli_request(c, REQUEST_USERS_LIST, NO_SHARD);
-    cli_argument(c, &r, "kind", kind_of(c));
-    return ask_and_show(c, &r);
-}
-
-enum cli_exit run_user(struct cli *c)
-{
-    struct request r = cli_request(c, REQUEST_USERS_SHOW, NO_SHARD);
-    cli_argument(c, &r, "name", named(c));
-    return ask_and_show(c, &r);
-}
-
-/* --- Changes ------------------------------------------------------------------------------ */
-
-static enum cli_exit make_change(struct cli *c, const struct request *r, json_t **out)
-{
-    enum cli_exit status = cli_fetch(c, r, out);
-    cli_wait_known(c, r, *out);
-    return status;
-}
-
-bool cli_waits(const struct cli *c, const json_t *document)
-{
-    const char *id = json_string_value(json_object_get(document, "proposal"));
-    if (id != NULL && c->args.output != OUTPUT_TEXT) {
-        cli_show(c, document);
-    } else if (id != NULL) {
-        struct bytes line = BYTES_NONE;
-        bytes_printf(&line, "nothing is changed yet: somebody else must approve it within a day, with "
-                            "'shardgate proposals approve ");
-        table_clean(span_str(id), &line);
-        bytes_printf(&line, "'\n");
-        cli_write(span_bytes(&line));
-        bytes_release(&line);
-    }
-    return id != NULL;
-}
-
-static enum cli_exit change_and_say(struct cli *c, const struct request *r, const char *what)
-{
-    json_t *document;
-    enum cli_exit status = make_change(c, r, &document);
-    if (status == CLI_DONE && cli_waits(c, document)) {
-        json_decref(document);
-        return CLI_DONE;
-    }
-    if (status == CLI_DONE && c->args.output != OUTPUT_TEXT) {
-        cli_show(c, document);
-    } else if (status == CLI_DONE) {
-        struct bytes line = BYTES_NONE;
-        table_clean(span_str(what), &line);
-        bytes_printf(&line, "%s\n",
-                     json_is_true(json_object_get(document, "applied")) ? "" : ": nothing was to be changed");
-        cli_write(span_bytes(&line));
-        bytes_release(&line);
-    }
-    json_decref(document);
-    return status;
-}
-
-enum cli_exit run_user_change(struct cli *c)
-{
-    const char *roles = c->args.option[OPTION_ROLES];
-    const char *numbers = c->args.option[OPTION_NUMBERS];
-    const char *name = named(c);
-    struct request r = cli_request(c, c->verb->kind, NO_SHARD);
-
-    cli_argument(c, &r, "name", name);
-    if (c->verb->kind == REQUEST_USERS_ADD && roles == NULL) {
-        return cli_fail(c, CLI_USAGE, "--roles: which? 'shardgate roles' lists them");
-    }
-    if (roles != NULL) {
-        cli_argument(c, &r, "roles", roles);
-    }
-    if (numbers != NULL) {
-        cli_argument(c, &r, "routing_numbers", numbers);
-    }
-    return change_and_say(c, &r,
-                          arena_printf(&c->arena, "%s %s", name,
-                                       c->verb->kind == REQUEST_USERS_ADD       ? "may come in"
-                                       : c->verb->kind == REQUEST_USERS_DISABLE ? "may do nothing any more"
-                                                                                : "is forgotten"));
-}
-
-enum cli_exit run_token_revoke(struct cli *c)
-{
-    struct request r = cli_request(c, c->verb->kind, NO_SHARD);
-    cli_argument(c, &r, "name", c->args.words[0]);
-    return change_and_say(c, &r,
-                          arena_printf(&c->arena, "token %s lets nobody in any more", c->args.words[0]));
-}
-
 /* --- proposals ------------------------------------------------------------------------------ */
 
-/* "231380104-57" waits on that shard, "4f0c2d9a" in the catalog. false: said why. */
-static bool proposal_request(struct cli *c, struct request *r)
-{
-    const char *id = c->args.words[0];
-    const char *dash = strchr(id, '-');
-    struct aba shard = NO_SHARD;
-
-    if (dash != NULL && !cli_aba(c, arena_printf(&c->arena, "%.*s", (int)(dash - id), id), &shard)) {
-        return false;
-    }
-    *r = cli_request(c, c->verb->kind, shard);
-    cli_argument(c, r, "id", dash == NULL ? id : dash + 1);
-    return true;
-}
-
 /* Below it stands what would change, and the configuration that it would leave, as it would be applied. */
-static enum cli_exit show_proposal(struct cli *c, const struct request *r)
+enum cli_exit run_proposal_show(struct cli *c)
 {
+    const struct request r = cli_request(c, c->verb->kind, NO_SHARD);
     json_t *document;
-    enum cli_exit status = cli_fetch(c, r, &document);
+    enum cli_exit status = cli_fetch(c, &r, &document);
     const json_t *text = json_object_get(document, "yaml");
 
     if (status == CLI_DONE && c->args.output == OUTPUT_TEXT && text != NULL) {
@@ -181,20 +48,6 @@ static enum cli_exit show_proposal(struct cli *c, const struct request *r)
     return status;
 }
 
-enum cli_exit run_proposal(struct cli *c)
-{
-    struct request r;
-    if (!proposal_request(c, &r)) {
-        return CLI_USAGE;
-    }
-    if (c->verb->kind == REQUEST_PROPOSALS_SHOW) {
-        return show_proposal(c, &r);
-    }
-    return change_and_say(c, &r,
-                          c->verb->kind == REQUEST_PROPOSALS_APPROVE ? "approved, and done"
-                                                                     : "rejected: nothing is done");
-}
-
 /* The catalog's and every shard's; one that does not answer is told, and the others are shown. */
 enum cli_exit run_proposals_list(struct cli *c)
 {
@@ -202,8 +55,10 @@ enum cli_exit run_proposals_list(struct cli *c)
     struct aba *shards;
     size_t count;
     json_t *document;
+    if (c->args.words_count > 0) {
+        return run_generic(c);
+    }
     enum cli_exit status = cli_fetch(c, &r, &document);
-
     if (status == CLI_DONE) {
         status = cli_shards(c, &shards, &count);
     }
@@ -326,9 +181,9 @@ enum cli_exit run_token_create(struct cli *c)
     CHECK(token_read(span_str(token_text(random, text)), &token));
     cli_argument(c, &r, "id", token.id);
     cli_argument(c, &r, "hash", hex_text(span_of(token.hash.b, SHA256_SIZE), hash));
-    cli_argument(c, &r, "name", c->args.words[0]);
     cli_argument(c, &r, "expires", last);
-    enum cli_exit status = make_change(c, &r, &document);
+    enum cli_exit status = cli_fetch(c, &r, &document);
+    cli_wait_known(c, &r, document);
     if (status == CLI_DONE && c->args.output == OUTPUT_TEXT) {
         (void)cli_waits(c, document); /* The token is good from then on. */
     }

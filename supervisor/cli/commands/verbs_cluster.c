@@ -1,4 +1,4 @@
-/* ping, export, keys. */
+/* ping, export. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,7 +6,6 @@
 #include "supervisor/client/client.h"
 
 #define PING_TIMEOUT_MS 2000
-#define NO_SHARD ((struct aba){0})
 
 /* --- ping -------------------------------------------------------------------------------- */
 
@@ -85,75 +84,12 @@ enum cli_exit run_ping(struct cli *c)
 
 /* --- export ----------------------------------------------------------------------------------- */
 
-void cli_clean_lines(struct span text, struct bytes *out)
-{
-    size_t from = 0;
-
-    for (size_t i = 0; i < text.n; i++) {
-        if (text.p[i] == '\n') {
-            table_clean(span_of(text.p + from, i - from), out);
-            bytes_append(out, "\n", 1);
-            from = i + 1;
-        }
-    }
-    if (from < text.n) {
-        table_clean(span_of(text.p + from, text.n - from), out);
-    }
-}
-
-enum cli_exit cli_show_yaml(struct cli *c, const struct request *r)
-{
-    struct bytes yaml = BYTES_NONE;
-    struct reply reply;
-    enum sg_err err = cli_ask(c, r, &reply);
-
-    if (err != SG_OK) {
-        return cli_fail_err(c, err, reply.text);
-    }
-    cli_clean_lines(reply.data, &yaml);
-    if (c->args.output == OUTPUT_TEXT) {
-        cli_write(span_bytes(&yaml));
-    } else {
-        json_t *o = json_pack("{s:i,s:o}", "v", 1, "yaml",
-                              json_stringn(yaml.n == 0 ? "" : (const char *)yaml.p, yaml.n));
-        CHECK(o != NULL);
-        cli_show(c, o);
-        json_decref(o);
-    }
-    bytes_release(&yaml);
-    return CLI_DONE;
-}
-
 enum cli_exit run_export(struct cli *c)
 {
     if (c->args.option[OPTION_OUT] != NULL || c->args.option[OPTION_BEFORE] != NULL) {
-        return run_archive(c);
+        return c->args.option[OPTION_DATA_DIR] == NULL
+                   ? run_archive(c)
+                   : cli_fail(c, CLI_USAGE, "an archive needs a running cluster");
     }
-    const struct request r = cli_request(c, REQUEST_EXPORT, NO_SHARD);
-    return cli_show_yaml(c, &r);
-}
-
-/* --- keys rotate, keys retire ----------------------------------------------------------------- */
-
-enum cli_exit run_key_change(struct cli *c)
-{
-    struct request r = cli_request(c, c->verb->kind, NO_SHARD);
-    json_t *document = NULL;
-    uint64_t number;
-
-    if (c->verb->kind == REQUEST_KEYS_RETIRE) {
-        if (!args_number(c->args.words[0], &number) || number == 0) {
-            return cli_fail(c, CLI_USAGE,
-                            "%s: a key is named by its number: 'shardgate keys list' shows them",
-                            c->args.words[0]);
-        }
-        cli_argument(c, &r, "key", c->args.words[0]);
-    }
-    enum cli_exit status = cli_fetch(c, &r, &document);
-    cli_wait_known(c, &r, document);
-    if (status == CLI_DONE && !cli_waits(c, document)) {
-        cli_show(c, document);
-    }
-    json_decref(document);
-    return status;
+    return run_yaml(c);
 }

@@ -103,7 +103,8 @@ struct rehearsed {
     const char *verb, *advice; /* Before and behind a routing number. */
 };
 
-static void look_at_drill(struct cli *c, const struct cluster_settings *all, const struct rehearsed *r,
+/* Return false, after printing why, if a shard's history cannot be read. */
+static bool look_at_drill(struct cli *c, const struct cluster_settings *all, const struct rehearsed *r,
                           json_t *rows)
 {
     char aba[ABA_TEXT_SIZE] = "ABA";
@@ -111,8 +112,11 @@ static void look_at_drill(struct cli *c, const struct cluster_settings *all, con
 
     for (size_t i = 0; i < all->shards_count; i++) {
         char at[TIME_TEXT_SIZE];
-        if (all->shards[i].test &&
-            cli_last_drill(c, all->shards[i].routing_number, r->what, at) == CLI_DONE) {
+        if (all->shards[i].test) {
+            if (cli_last_drill(c, all->shards[i].routing_number, r->what, at) != CLI_DONE) {
+                add(rows, "WARN", "-", r->check, "the drill history cannot be read");
+                return false;
+            }
             int days = days_since(at);
             newest = days >= 0 && (newest < 0 || days < newest) ? days : newest;
             (void)aba_text(all->shards[i].routing_number, aba);
@@ -125,6 +129,7 @@ static void look_at_drill(struct cli *c, const struct cluster_settings *all, con
     } else {
         add(rows, "OK", "-", r->check, arena_printf(&c->arena, "the last one was %d days ago", newest));
     }
+    return true;
 }
 
 /* An operator who has not seen a leader fail lately does not know that the others take over; nor, without a restore, that
@@ -156,7 +161,9 @@ static void look_at_drills(struct cli *c, json_t *rows)
             "true'");
     }
     for (size_t i = 0; has_test && i < sizeof kinds / sizeof kinds[0]; i++) {
-        look_at_drill(c, &all, &kinds[i], rows);
+        if (!look_at_drill(c, &all, &kinds[i], rows)) {
+            break;
+        }
     }
 }
 

@@ -133,7 +133,6 @@ static enum cli_exit ask_all(struct cli *c, uint32_t answer_ms, json_t **documen
     if (status != CLI_DONE) {
         return status;
     }
-    cli_argument(c, &r, "endpoint", c->args.words[0]);
     r.timeout_ms = answer_ms;
     size_t count = nodes_ask(c, json_object_get(nodes, "nodes"), "", &r, answers);
     *document = put_together(answers, count);

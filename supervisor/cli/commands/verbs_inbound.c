@@ -7,61 +7,6 @@
 
 #define POLL_MS 100
 
-/* About the file that the second word names. */
-static struct request about(struct cli *c, enum request_kind kind, struct aba shard, const char *number)
-{
-    struct request r = cli_request(c, kind, shard);
-    cli_argument(c, &r, "file", number);
-    return r;
-}
-
-/* show, retry */
-enum cli_exit run_inbound(struct cli *c)
-{
-    struct aba shard;
-    json_t *document = NULL;
-    if (!cli_aba(c, c->args.words[0], &shard)) {
-        return CLI_USAGE;
-    }
-    struct request r = about(c, c->verb->kind, shard, c->args.words[1]);
-    enum cli_exit status = cli_fetch(c, &r, &document);
-    if (status == CLI_DONE && !cli_waits(c, document)) {
-        cli_show(c, document);
-    }
-    json_decref(document);
-    return status;
-}
-
-/* A large file comes in parts, of which the last is shorter than the others. */
-enum cli_exit run_inbound_get(struct cli *c)
-{
-    const char *path = c->args.option[OPTION_OUT];
-    struct bytes all = BYTES_NONE;
-    struct reply reply = {.err = SG_OK};
-    struct aba shard;
-    enum cli_exit status = cli_aba(c, c->args.words[0], &shard) ? CLI_DONE : CLI_USAGE;
-    while (status == CLI_DONE) {
-        struct request r = about(c, c->verb->kind, shard, c->args.words[1]);
-        cli_argument(c, &r, "from", arena_printf(&c->arena, "%zu", all.n));
-        enum sg_err err = cli_ask(c, &r, &reply);
-        if (err != SG_OK) {
-            status = cli_fail_err(c, err, reply.text);
-            break;
-        }
-        bytes_append_span(&all, reply.data);
-        if (reply.data.n < FILE_PART_BYTES) {
-            break;
-        }
-    }
-    if (status == CLI_DONE && path != NULL) {
-        status = cli_write_file(c, path, span_bytes(&all));
-    } else if (status == CLI_DONE) {
-        cli_write(span_bytes(&all));
-    }
-    bytes_release(&all);
-    return status;
-}
-
 /* --- inbound put ----------------------------------------------------------------------------------- */
 
 struct put {
@@ -103,7 +48,8 @@ static enum cli_exit begin(struct put *p, const char *path)
 
 static enum cli_exit look(struct put *p, json_t **out)
 {
-    struct request r = about(p->cli, REQUEST_INBOUND_SHOW, p->shard, p->number);
+    struct request r = cli_request(p->cli, REQUEST_INBOUND_SHOW, p->shard);
+    cli_argument(p->cli, &r, "file", p->number);
     return cli_fetch(p->cli, &r, out);
 }
 
@@ -164,10 +110,7 @@ static enum cli_exit put(struct put *p, const char *path)
 enum cli_exit run_inbound_put(struct cli *c)
 {
     struct bytes text = BYTES_NONE;
-    struct put p = {.cli = c};
-    if (!cli_aba(c, c->args.words[0], &p.shard)) {
-        return CLI_USAGE;
-    }
+    struct put p = {.cli = c, .shard = cli_shard(c)};
     enum cli_exit status = cli_read(c, c->args.words[1], INBOUND_SIZE_MAX_BYTES, &text);
     if (status == CLI_DONE && text.n == 0) {
         status = cli_fail(c, CLI_FAILED, "%s is empty", c->args.words[1]);

@@ -7,91 +7,28 @@
 #include "supervisor/cli/output/progress.h"
 #include "supervisor/cli/verbs.h"
 
-/* The answer to the verb's request about the item that the first word names. look:
- * the request that finds its shard. */
-static enum cli_exit item_ask(struct cli *c, const char *name, enum request_kind look, struct reply *out)
+enum cli_exit run_cancel(struct cli *c)
 {
-    const char *value = c->args.words[0];
-    struct request r;
-    struct aba shard;
-    enum sg_err err;
-    enum cli_exit status = cli_find(c, look, name, value, &shard);
-
-    if (status != CLI_DONE) {
-        return status;
-    }
-    r = cli_request(c, c->verb->kind, shard);
-    cli_argument(c, &r, name, value);
-    err = cli_ask(c, &r, out);
-    return err == SG_OK ? CLI_DONE : cli_fail_err(c, err, out->text);
-}
-
-static enum cli_exit item_show(struct cli *c, const char *name, enum request_kind look, json_t **out)
-{
-    struct reply reply;
-    enum cli_exit status = item_ask(c, name, look, &reply);
-
-    *out = NULL;
-    if (status != CLI_DONE) {
-        return status;
-    }
-    *out = cli_document(c, &reply);
-    if (*out == NULL) {
-        return CLI_FAILED;
-    }
-    if (!cli_waits(c, *out)) {
-        cli_show(c, *out);
-    }
-    return CLI_DONE;
-}
-
-enum cli_exit run_transfer(struct cli *c)
-{
-    json_t *document;
-    if (c->verb->kind == REQUEST_CANCEL && ach_intake_is_file(span_str(c->args.words[0]))) {
+    if (ach_intake_is_file(span_str(c->args.words[0]))) {
         bool is_nowhere = false; /* Else a single payment is called as files are. */
         enum cli_exit status = cancel_ach_file(c, &is_nowhere);
         if (!is_nowhere) {
             return status;
         }
     }
-    enum cli_exit status = item_show(c, "id", REQUEST_TRANSFERS_SHOW, &document);
-    json_decref(document);
-    return status;
-}
-
-enum cli_exit run_file(struct cli *c)
-{
-    json_t *document;
-    enum cli_exit status = item_show(c, "file", REQUEST_FILES_SHOW, &document);
-    json_decref(document);
-    return status;
-}
-
-/* Its payments come in pages, as any list. */
-static enum cli_exit show_members(struct cli *c)
-{
-    const struct cli_verb *verb = c->verb;
-    struct cli_verb list = *verb;
-    struct aba shard;
-    enum cli_exit status = cli_find(c, REQUEST_FILES_SHOW, "file", c->args.words[0], &shard);
-    if (status == CLI_DONE) {
-        list.layout = &layout_members;
-        c->verb = &list;
-        status = pages_show(c, shard);
-        c->verb = verb;
-    }
-    return status;
+    return run_generic(c);
 }
 
 enum cli_exit run_file_show(struct cli *c)
 {
-    bool is_list = c->args.option[OPTION_LIMIT] != NULL || c->args.option[OPTION_FROM] != NULL;
     if (c->args.option[OPTION_MEMBERS] != NULL) {
-        return show_members(c);
+        c->layout = &layout_members;
+        return run_list(c);
     }
-    return is_list ? cli_fail(c, CLI_USAGE, "--limit and --from are for its payments: add --members")
-                   : run_file(c);
+    if (c->args.option[OPTION_LIMIT] != NULL || c->args.option[OPTION_FROM] != NULL) {
+        return cli_fail(c, CLI_USAGE, "--limit and --from are for its payments: add --members");
+    }
+    return run_generic(c);
 }
 
 /* What the next part of it says is added; part is taken. */
@@ -121,7 +58,6 @@ static enum cli_exit reverse_all(struct cli *c, struct aba shard, json_t **all)
     while (status == CLI_DONE && more) {
         struct request r = cli_request(c, c->verb->kind, shard);
         json_t *part = NULL;
-        cli_argument(c, &r, "file", c->args.words[0]);
         cli_argument(c, &r, "from", arena_printf(&c->arena, "%" JSON_INTEGER_FORMAT, from));
         if (c->args.timeout_ms == 0) {
             cli_begin_time(c);
@@ -144,7 +80,7 @@ enum cli_exit run_file_reverse(struct cli *c)
 {
     json_t *all = NULL;
     struct aba shard;
-    enum cli_exit status = cli_find(c, REQUEST_FILES_SHOW, "file", c->args.words[0], &shard);
+    enum cli_exit status = cli_locate(c, &shard);
     if (status == CLI_DONE) {
         status = reverse_all(c, shard, &all);
     }
@@ -165,97 +101,12 @@ enum cli_exit run_file_reverse(struct cli *c)
 enum cli_exit run_file_verify(struct cli *c)
 {
     json_t *document;
-    enum cli_exit status = item_show(c, "file", REQUEST_FILES_SHOW, &document);
+    enum cli_exit status = run_and_keep(c, &document);
 
     if (status == CLI_DONE && !json_is_true(json_object_get(document, "ok"))) {
         status =
             cli_fail(c, CLI_CORRUPT, "the file is not what was sealed: do not give it to the bank by hand");
     }
     json_decref(document);
-    return status;
-}
-
-enum cli_exit run_file_resolve(struct cli *c)
-{
-    const char *as = c->args.option[OPTION_AS];
-
-    if (as == NULL || (strcmp(as, "uploaded") != 0 && strcmp(as, "abandoned") != 0)) {
-        return cli_fail(c, CLI_USAGE, "say what the bank has: --as uploaded or --as abandoned");
-    }
-    return run_file_confirm(c);
-}
-
-/* A person's word about the bank never comes without who said it, or why. */
-enum cli_exit run_file_confirm(struct cli *c)
-{
-    if (c->args.option[OPTION_REASON] == NULL) {
-        return cli_fail(c, CLI_USAGE, "--reason TEXT is needed: it stands in the shard's events");
-    }
-    return run_file(c);
-}
-
-enum cli_exit run_file_resend(struct cli *c)
-{
-    if (c->args.option[OPTION_REASON] == NULL) {
-        return cli_fail(c, CLI_USAGE,
-                        "--reason TEXT is needed: who at the bank has said that it has nothing?");
-    }
-    return run_file(c);
-}
-
-/* --- files get ------------------------------------------------------------------------------ */
-
-/* Of the file in all; 0: not known. */
-static uint64_t file_size(struct cli *c, struct aba shard)
-{
-    struct request r = cli_request(c, REQUEST_FILES_SHOW, shard);
-    struct reply reply;
-    uint64_t size = 0;
-
-    cli_argument(c, &r, "file", c->args.words[0]);
-    if (c->args.option[OPTION_SENT] == NULL && cli_ask(c, &r, &reply) == SG_OK) {
-        json_t *o = json_loadb((const char *)reply.json.p, reply.json.n, 0, NULL);
-        size = (uint64_t)json_integer_value(json_object_get(o, "size_bytes"));
-        json_decref(o);
-    }
-    return size;
-}
-
-/* A large file comes in parts, of which the last is shorter than the others. */
-enum cli_exit run_file_get(struct cli *c)
-{
-    const char *path = c->args.option[OPTION_OUT];
-    struct bytes all = BYTES_NONE;
-    struct reply reply = {.err = SG_OK};
-    struct aba shard = {0};
-    enum cli_exit status = cli_is_free(c, path);
-
-    if (status == CLI_DONE) {
-        status = cli_find(c, REQUEST_FILES_SHOW, "file", c->args.words[0], &shard);
-    }
-    do {
-        struct request r = cli_request(c, c->verb->kind, shard);
-        cli_argument(c, &r, "file", c->args.words[0]);
-        if (all.n > 0) {
-            cli_argument(c, &r, "from", arena_printf(&c->arena, "%zu", all.n));
-        }
-        if (status == CLI_DONE) {
-            enum sg_err err = cli_ask(c, &r, &reply);
-            status = err == SG_OK ? CLI_DONE : cli_fail_err(c, err, reply.text);
-        }
-        size_t part = status == CLI_DONE ? reply.data.n : 0;
-        bytes_append(&all, reply.data.p, part);
-        if (part == FILE_PART_BYTES && all.n == part) {
-            progress_begin(PROGRESS_BYTES, file_size(c, shard));
-        }
-        progress_add(part);
-    } while (status == CLI_DONE && reply.data.n == FILE_PART_BYTES);
-    progress_end();
-    if (status == CLI_DONE && path != NULL) {
-        status = cli_write_file(c, path, span_bytes(&all));
-    } else if (status == CLI_DONE) {
-        cli_write(span_bytes(&all));
-    }
-    bytes_release(&all);
     return status;
 }

@@ -126,9 +126,9 @@ enum cli_exit run_ledger(struct cli *c)
 
 enum cli_exit run_find(struct cli *c)
 {
-    const uint64_t asked = OPTION_BIT(OPTION_NAME) | OPTION_BIT(OPTION_AMOUNT) | OPTION_BIT(OPTION_TRACE) |
-                           OPTION_BIT(OPTION_DATE);
-    if ((args_given(&c->args) & asked) == 0) {
+    const char *const *o = c->args.option;
+    if (o[OPTION_NAME] == NULL && o[OPTION_AMOUNT] == NULL && o[OPTION_TRACE] == NULL &&
+        o[OPTION_DATE] == NULL) {
         return cli_fail(c, CLI_USAGE, "say what to look for: --name, --amount, --trace or --date");
     }
     return run_each(c);

@@ -191,8 +191,7 @@ static enum cli_exit tail(struct cli *c, const struct wanted *w, uint64_t *last)
         show(c, w, document);
     }
     if (status == CLI_DONE && c->args.output == OUTPUT_TEXT && json_array_size(found) == w->tail && end > 0) {
-        (void)fprintf(stderr, "the newest %" PRIu64 "; --tail N shows more, --since TIME those since then\n",
-                      w->tail);
+        cli_note(c, "the newest %" PRIu64 "; --tail N shows more, --since TIME those since then", w->tail);
     }
     json_decref(found);
     return status;
@@ -332,8 +331,6 @@ static enum cli_exit look_at_all(struct cli *c, const struct wanted *w, struct s
 
 static enum cli_exit follow_all(struct cli *c, const struct wanted *w)
 {
-    const struct cli_verb *verb = c->verb;
-    struct cli_verb all = *verb;
     struct source *sources = NULL;
     size_t count = 0;
     struct reply reply;
@@ -341,8 +338,7 @@ static enum cli_exit follow_all(struct cli *c, const struct wanted *w)
     if (cli_connect(c, &reply) != SG_OK) {
         return cli_fail_err(c, reply.err, reply.text);
     }
-    all.layout = &layout_events_all;
-    c->verb = &all;
+    c->layout = &layout_events_all;
     while (status == CLI_DONE) {
         cli_begin_time(c);
         status = look_at_all(c, w, &sources, &count);
@@ -351,7 +347,6 @@ static enum cli_exit follow_all(struct cli *c, const struct wanted *w)
             break;
         }
     }
-    c->verb = verb;
     mem_free(sources);
     return status;
 }
@@ -534,21 +529,4 @@ enum cli_exit run_leader_history(struct cli *c)
 {
     c->args.option[OPTION_KIND] = "leader";
     return run_events(c);
-}
-
-enum cli_exit run_webhook_reset(struct cli *c)
-{
-    struct aba shard;
-    json_t *document;
-    if (!cli_aba(c, c->args.words[0], &shard)) {
-        return CLI_USAGE;
-    }
-    struct request r = cli_request(c, c->verb->kind, shard);
-    cli_argument(c, &r, "webhook", c->args.words[1]);
-    enum cli_exit status = cli_fetch(c, &r, &document);
-    if (status == CLI_DONE) {
-        cli_show(c, document);
-    }
-    json_decref(document);
-    return status;
 }

@@ -18,7 +18,7 @@ static const char *text_of(const json_t *o, const char *key)
 /* shard: of the operation, as far as known: who is for some routing numbers only may ask about those. */
 static enum cli_exit ask(struct cli *c, const char *operation, struct aba shard, json_t **out)
 {
-    struct request r = cli_request(c, REQUEST_OP_SHOW, shard);
+    struct request r = {.kind = REQUEST_OP_SHOW, .routing_number = shard};
     cli_argument(c, &r, "operation", operation);
     return cli_fetch(c, &r, out);
 }
@@ -104,64 +104,6 @@ static const char *client_behind(struct cli *c, const char *address)
     return arena_printf(&c->arena, "tcp://%.*s:%" PRIu64, (int)(colon - host - 3), host + 3, port + 1);
 }
 
-/* Where a node is; a new one needs both. */
-static bool fill_addresses(struct cli *c, struct request *r)
-{
-    const char *address = c->args.option[OPTION_ADDRESS];
-    const char *client = c->args.option[OPTION_CLIENT];
-    if (address == NULL) {
-        (void)cli_fail(
-            c, CLI_USAGE,
-            "--address ADDR is needed: where the node listens for the others, like tcp://HOST:7410");
-        return false;
-    }
-    client = client == NULL ? client_behind(c, address) : client;
-    if (client == NULL) {
-        (void)cli_fail(c, CLI_USAGE,
-                       "--client ADDR is needed, too: %.200s has no port that another one follows", address);
-        return false;
-    }
-    cli_argument(c, r, "peer", address);
-    cli_argument(c, r, "client", client);
-    if (c->args.option[OPTION_ZONE] != NULL) {
-        cli_argument(c, r, "zone", c->args.option[OPTION_ZONE]);
-    }
-    return true;
-}
-
-/* true: the words name what it is about. */
-static bool fill(struct cli *c, struct request *r)
-{
-    const char *const *words = c->args.words;
-    switch ((unsigned)c->verb->kind) {
-    case REQUEST_NODES_ADD:
-    case REQUEST_NODES_SET_ADDRESS:
-        cli_argument(c, r, c->verb->kind == REQUEST_NODES_ADD ? "to" : "node", words[0]);
-        return fill_addresses(c, r);
-    case REQUEST_NODES_REMOVE:
-        cli_argument(c, r, "from", words[0]);
-        return true;
-    case REQUEST_NODES_REPLACE:
-        cli_argument(c, r, "to", words[0]);
-        return true;
-    case REQUEST_OP_CANCEL:
-        cli_argument(c, r, "operation", words[0]);
-        return true;
-    case REQUEST_REPLICA_ADD:
-    case REQUEST_REPLICA_REMOVE:
-        cli_argument(c, r, c->verb->kind == REQUEST_REPLICA_ADD ? "to" : "from", words[1]);
-        break;
-    default:
-        if (c->args.option[OPTION_FROM] == NULL || c->args.option[OPTION_TO] == NULL) {
-            (void)cli_fail(c, CLI_USAGE,
-                           "--from NODE and --to NODE are both needed: 'shardgate replica list %s'",
-                           words[0]);
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool has_changes(const json_t *done)
 {
     return json_array_size(json_object_get(done, "changes")) > 0;
@@ -169,16 +111,19 @@ static bool has_changes(const json_t *done)
 
 enum cli_exit run_operation(struct cli *c)
 {
-    bool has_shard = strncmp(c->verb->name, "replica", strlen("replica")) == 0;
-    struct aba shard = NO_SHARD;
+    const char *address = c->args.option[OPTION_ADDRESS];
+    struct aba shard = cli_shard(c);
+    struct request r = cli_request(c, c->verb->kind, shard);
     json_t *done;
 
-    if (has_shard && !cli_aba(c, c->args.words[0], &shard)) {
-        return CLI_USAGE;
-    }
-    struct request r = cli_request(c, c->verb->kind, shard);
-    if (!fill(c, &r)) {
-        return CLI_USAGE;
+    if (address != NULL && c->args.option[OPTION_CLIENT] == NULL) {
+        const char *client = client_behind(c, address);
+        if (client == NULL) {
+            return cli_fail(c, CLI_USAGE,
+                            "--client ADDR is needed, too: %.200s has no port that another one follows",
+                            address);
+        }
+        cli_argument(c, &r, "client", client);
     }
     if (c->args.option[OPTION_DRY_RUN] != NULL) {
         cli_argument(c, &r, "dry_run", "true");
@@ -205,17 +150,6 @@ enum cli_exit run_operation(struct cli *c)
         status = wait(c, operation, shard, c->verb->kind == REQUEST_OP_CANCEL ? "cancelled" : "done");
     }
     json_decref(done);
-    return status;
-}
-
-enum cli_exit run_operation_show(struct cli *c)
-{
-    json_t *o;
-    enum cli_exit status = ask(c, c->args.words[0], NO_SHARD, &o);
-    if (status == CLI_DONE) {
-        cli_show(c, o);
-    }
-    json_decref(o);
     return status;
 }
 

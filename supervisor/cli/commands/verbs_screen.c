@@ -1,4 +1,4 @@
-/* What is kept from the bank: payments, files, windows, shards. */
+/* transfers hold, release and refuse. */
 #include <stdio.h>
 #include <string.h>
 
@@ -43,38 +43,13 @@ static json_t *result_json(const struct cli *c, const char *id, const struct que
     return o;
 }
 
-/* --ttl as the argument ttl_ms; NULL: it was not given. false: what is wrong was said. */
-static bool take_ttl(struct cli *c, const char **out)
-{
-    const char *ttl = c->args.option[OPTION_TTL];
-    bool is_payment = c->verb->kind == REQUEST_TRANSFERS_HOLD;
-    uint32_t ttl_ms = 0;
-    bool is_endless = ttl != NULL && is_payment && strcmp(ttl, "never") == 0;
-
-    if (ttl != NULL && !is_endless && (!args_duration(ttl, &ttl_ms) || ttl_ms == 0)) {
-        (void)cli_fail(c, CLI_USAGE, "--ttl %.64s: write it like 30m, 4h or 2d%s", ttl,
-                       is_payment ? ", or never" : "");
-        return false;
-    }
-    *out = ttl == NULL ? NULL : arena_printf(&c->arena, "%u", ttl_ms);
-    return true;
-}
-
 /* Each payment is decided by itself: one that comes too late keeps no other. */
 enum cli_exit run_screen(struct cli *c)
 {
-    struct aba shard;
+    struct aba shard = cli_shard(c);
     struct reply reply;
-    const char *ttl_ms;
     size_t count = c->args.words_count - 1;
     const char *const *ids = c->args.words + 1;
-
-    if (!cli_aba(c, c->args.words[0], &shard) || !take_ttl(c, &ttl_ms)) {
-        return CLI_USAGE;
-    }
-    if (c->args.option[OPTION_REASON] == NULL && c->verb->kind != REQUEST_TRANSFERS_RELEASE) {
-        return cli_fail(c, CLI_USAGE, "--reason TEXT is needed: it stands beside the transfer");
-    }
     enum sg_err err = cli_connect(c, &reply);
     if (err != SG_OK) {
         return cli_fail_err(c, err, reply.text);
@@ -83,9 +58,6 @@ enum cli_exit run_screen(struct cli *c)
     for (size_t i = 0; i < count; i++) {
         questions[i] = (struct question){.request = cli_request(c, c->verb->kind, shard)};
         cli_argument(c, &questions[i].request, "id", ids[i]);
-        if (ttl_ms != NULL) {
-            cli_argument(c, &questions[i].request, "ttl_ms", ttl_ms);
-        }
     }
     questions_ask(c, questions, count);
     json_t *rows = json_array();
@@ -99,40 +71,6 @@ enum cli_exit run_screen(struct cli *c)
     json_t *document = json_pack("{s:i,s:o}", "v", 1, "results", rows);
     CHECK(document != NULL);
     cli_show(c, document);
-    json_decref(document);
-    return status;
-}
-
-enum cli_exit run_hold(struct cli *c)
-{
-    bool is_file = c->verb->kind == REQUEST_FILES_HOLD;
-    const char *ttl_ms;
-    struct aba shard;
-    json_t *document;
-
-    if ((!is_file && !cli_aba(c, c->args.words[0], &shard)) || !take_ttl(c, &ttl_ms)) {
-        return CLI_USAGE;
-    }
-    if (c->args.option[OPTION_REASON] == NULL) {
-        return cli_fail(c, CLI_USAGE,
-                        "--reason TEXT is needed: it stands in the status as long as the hold does");
-    }
-    enum cli_exit found =
-        is_file ? cli_find(c, REQUEST_FILES_SHOW, "file", c->args.words[0], &shard) : CLI_DONE;
-    if (found != CLI_DONE) {
-        return found;
-    }
-    struct request r = cli_request(c, c->verb->kind, shard);
-    if (is_file) {
-        cli_argument(c, &r, "file", c->args.words[0]);
-    }
-    if (ttl_ms != NULL) {
-        cli_argument(c, &r, "ttl_ms", ttl_ms);
-    }
-    enum cli_exit status = cli_fetch(c, &r, &document);
-    if (status == CLI_DONE) {
-        cli_show(c, document);
-    }
     json_decref(document);
     return status;
 }

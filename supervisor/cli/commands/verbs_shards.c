@@ -9,36 +9,6 @@
 #include "supervisor/cli/pages.h"
 #include "supervisor/cli/verbs.h"
 
-/* The routing number that the first word is, or none. */
-static bool word_aba(const struct cli *c, struct aba *out)
-{
-    *out = (struct aba){0};
-    return c->args.words_count == 0 || cli_aba(c, c->args.words[0], out);
-}
-
-enum cli_exit run_plain(struct cli *c)
-{
-    struct request r;
-    struct aba shard;
-    json_t *document;
-    enum cli_exit status;
-
-    if (!word_aba(c, &shard)) {
-        return CLI_USAGE;
-    }
-    if ((c->verb->options & OPTION_BIT(OPTION_LIMIT)) != 0) {
-        return pages_show(c, shard);
-    }
-    r = cli_request(c, c->verb->kind, shard);
-    status = cli_fetch(c, &r, &document);
-    cli_wait_known(c, &r, document);
-    if (status == CLI_DONE && !cli_waits(c, document)) {
-        cli_show(c, document);
-    }
-    json_decref(document);
-    return status;
-}
-
 /* --- shards list ------------------------------------------------------------------------- */
 
 static const char *text_of(const json_t *o, const char *key)
@@ -146,7 +116,7 @@ static void show_page(struct cli *c, json_t *document)
     CHECK(json_object_set_new(document, "more", json_boolean(more)) == 0);
     cli_show(c, document);
     if (more) {
-        (void)fprintf(stderr, "there are more: --from %09" PRIu64 "\n", next);
+        cli_note(c, "there are more: --from %09" PRIu64, next);
     }
 }
 
@@ -190,22 +160,12 @@ enum cli_exit run_shards_list(struct cli *c)
 
 enum cli_exit run_leader_show(struct cli *c)
 {
-    struct request r;
-    struct aba shard;
     json_t *document;
-    enum cli_exit status;
+    enum cli_exit status = run_and_keep(c, &document);
 
-    if (!word_aba(c, &shard)) {
-        return CLI_USAGE;
-    }
-    r = cli_request(c, c->verb->kind, shard);
-    status = cli_fetch(c, &r, &document);
-    if (status == CLI_DONE) {
-        cli_show(c, document);
-        if (json_is_null(json_object_get(document, "leader"))) {
-            status = cli_fail(c, CLI_UNREACHED,
-                              "the shard has no leader: 'shardgate status' says what is missing");
-        }
+    if (json_is_null(json_object_get(document, "leader"))) {
+        status =
+            cli_fail(c, CLI_UNREACHED, "the shard has no leader: 'shardgate status' says what is missing");
     }
     json_decref(document);
     return status;
@@ -244,7 +204,7 @@ static enum cli_exit add_shard(struct cli *c, const struct question *q, struct p
 /* One that cannot answer does not hide the others. */
 static enum cli_exit each(struct cli *c, const struct aba *shards, size_t count)
 {
-    const char *key = c->verb->layout->lists[0].key;
+    const char *key = c->layout->lists[0].key;
     struct question *questions = arena_array(&c->arena, count, sizeof *questions);
     struct pages *pages = arena_array(&c->arena, count, sizeof *pages);
     json_t *all = json_array();
@@ -276,28 +236,34 @@ static enum cli_exit each(struct cli *c, const struct aba *shards, size_t count)
     return status;
 }
 
-enum cli_exit run_each(struct cli *c)
+/* Give the shard that the command line names, or else all of them, and connect. */
+static enum cli_exit chosen_shards(struct cli *c, struct aba **out, size_t *count)
 {
-    struct aba one;
-    struct aba *shards = &one;
-    size_t count = 1;
     struct reply reply;
-    enum cli_exit status = CLI_DONE;
-    enum cli_exit shown;
 
-    if (!word_aba(c, &one)) {
-        return CLI_USAGE;
+    if (c->args.words_count == 0) {
+        return cli_shards(c, out, count);
     }
-    if (one.n == 0) {
-        status = cli_shards(c, &shards, &count);
-    }
-    if (status != CLI_DONE && count == 0) {
-        return status;
-    }
+    *count = 0;
     if (c->args.option[OPTION_DATA_DIR] == NULL && cli_connect(c, &reply) != SG_OK) {
         return cli_fail_err(c, reply.err, reply.text);
     }
-    shown = each(c, shards, count);
+    *out = arena_alloc(&c->arena, sizeof **out);
+    **out = cli_shard(c);
+    *count = 1;
+    return CLI_DONE;
+}
+
+enum cli_exit run_each(struct cli *c)
+{
+    struct aba *shards = NULL;
+    size_t count;
+    enum cli_exit status = chosen_shards(c, &shards, &count);
+
+    if (status != CLI_DONE && count == 0) {
+        return status;
+    }
+    enum cli_exit shown = each(c, shards, count);
     return status == CLI_DONE ? shown : status;
 }
 
@@ -379,8 +345,7 @@ enum cli_exit run_windows_next(struct cli *c)
     struct aba *shards;
     size_t count;
     size_t shown = 0;
-    enum cli_exit status = cli_shards(c, &shards, &count);
-
+    enum cli_exit status = chosen_shards(c, &shards, &count);
     if (status != CLI_DONE && count == 0) {
         return status;
     }
@@ -422,56 +387,28 @@ static enum cli_exit exit_of_outcome(const char *outcome)
 
 enum cli_exit run_leader_transfer(struct cli *c)
 {
-    struct request r;
-    struct aba shard;
-    json_t *document;
-    enum cli_exit status;
+    const char *to = c->args.option[OPTION_TO];
+    json_t *document = NULL;
+    enum cli_exit status = to == NULL ? CLI_DONE : cli_node(c, to);
 
-    if (!word_aba(c, &shard)) {
-        return CLI_USAGE;
-    }
-    if (c->args.option[OPTION_TO] != NULL) {
-        status = cli_node(c, c->args.option[OPTION_TO]);
-        if (status != CLI_DONE) {
-            return status;
-        }
-    }
-    r = cli_request(c, REQUEST_LEADER_TRANSFER, shard);
-    status = cli_fetch(c, &r, &document);
+    status = status == CLI_DONE ? run_and_keep(c, &document) : status;
     if (status == CLI_DONE) {
-        cli_show(c, document);
         status = exit_of_outcome(json_string_value(json_object_get(document, "outcome")));
     }
     json_decref(document);
     return status;
 }
 
-/* --- replica distrust -------------------------------------------------------------------- */
+/* --- replica rebuild --------------------------------------------------------------------- */
 
-enum cli_exit run_replica_distrust(struct cli *c)
+enum cli_exit run_replica_rebuild(struct cli *c)
 {
-    struct request r;
-    struct aba shard;
-    json_t *document;
-    enum cli_exit status;
+    json_t *document = NULL;
+    enum cli_exit status = cli_node(c, c->args.words[1]);
 
-    if (!word_aba(c, &shard)) {
-        return CLI_USAGE;
-    }
-    if (c->args.option[OPTION_REASON] == NULL) {
-        return cli_fail(c, CLI_USAGE, "--reason TEXT is needed: it stands in the shard's events");
-    }
-    status = cli_node(c, c->args.words[1]);
-    if (status != CLI_DONE) {
-        return status;
-    }
-    r = cli_request(c, REQUEST_REPLICA_DISTRUST, shard);
-    cli_argument(c, &r, "node", c->args.words[1]);
-    status = cli_fetch(c, &r, &document);
-    if (status == CLI_DONE) {
-        const char *outcome = text_of(document, "outcome");
-        cli_show(c, document);
-        status = strcmp(outcome, "REBUILDING") == 0 ? CLI_DONE : CLI_UNKNOWN;
+    status = status == CLI_DONE ? run_and_keep(c, &document) : status;
+    if (status == CLI_DONE && strcmp(text_of(document, "outcome"), "REBUILDING") != 0) {
+        status = CLI_UNKNOWN;
     }
     json_decref(document);
     return status;

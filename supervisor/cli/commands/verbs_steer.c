@@ -1,4 +1,4 @@
-/* Who leads, as people want it: drain, undrain, nodes safe-to-stop; pin, unpin, prefer; pause, resume. */
+/* Who leads, as people want it: nodes drain, nodes safe-to-stop, shards pin. */
 #include <stdio.h>
 #include <string.h>
 
@@ -10,42 +10,11 @@
 #define SETTLE_MS 3000 /* A new leader has yet to hear from the others. */
 #define NO_SHARD ((struct aba){0})
 
-/* The options that say how long and why. false: said why. */
-static bool take_terms(struct cli *c, struct request *r)
-{
-    const char *ttl = c->args.option[OPTION_TTL];
-    uint32_t ttl_ms;
-
-    if (c->args.option[OPTION_REASON] == NULL && c->verb->kind != REQUEST_PAUSE) {
-        (void)cli_fail(c, CLI_USAGE, "--reason TEXT is needed: it stands in the status until this ends");
-        return false;
-    }
-    if (ttl != NULL && !args_duration(ttl, &ttl_ms)) {
-        (void)cli_fail(c, CLI_USAGE, "--ttl %.64s: write it like 30m, 4h or 2d", ttl);
-        return false;
-    }
-    if (ttl != NULL) {
-        cli_argument(c, r, "ttl_ms", arena_printf(&c->arena, "%u", ttl_ms));
-    }
-    return true;
-}
-
 /* The change is in the catalog, and each node that answers knows it. */
 static enum cli_exit make_known(struct cli *c, const struct request *r, json_t **out)
 {
     enum cli_exit status = cli_fetch(c, r, out);
     cli_wait_known(c, r, *out);
-    return status;
-}
-
-static enum cli_exit show_change(struct cli *c, const struct request *r)
-{
-    json_t *document;
-    enum cli_exit status = make_known(c, r, &document);
-    if (status == CLI_DONE && !cli_waits(c, document)) {
-        cli_show(c, document);
-    }
-    json_decref(document);
     return status;
 }
 
@@ -138,10 +107,6 @@ enum cli_exit run_drain(struct cli *c)
     json_t *document;
     bool is_down = false;
 
-    if (!take_terms(c, &r)) {
-        return CLI_USAGE;
-    }
-    cli_argument(c, &r, "node", node);
     enum cli_exit status = make_known(c, &r, &document);
     json_decref(document);
     if (status != CLI_DONE) {
@@ -171,13 +136,6 @@ enum cli_exit run_drain(struct cli *c)
                           "%s leads %zu still, and goes on giving them away: say the same again to wait, "
                           "with a longer --timeout, or with --force",
                           node, count);
-}
-
-enum cli_exit run_undrain(struct cli *c)
-{
-    struct request r = cli_request(c, c->verb->kind, NO_SHARD);
-    cli_argument(c, &r, "node", c->args.words[0]);
-    return show_change(c, &r);
 }
 
 /* --- nodes safe-to-stop ------------------------------------------------------------------------ */
@@ -276,25 +234,15 @@ enum cli_exit run_safe_to_stop(struct cli *c)
                           "these would stand still without %s: 'shardgate status' says who is missing", node);
 }
 
-/* --- pin, unpin, prefer; pause, resume ------------------------------------------------------------ */
+/* --- shards pin ----------------------------------------------------------------------------------- */
 
 /* Pinned, it goes there by itself, at the latest after its cut-off; asked for, it goes now. */
 enum cli_exit run_pin(struct cli *c)
 {
     const char *to = c->args.option[OPTION_TO];
-    struct aba shard;
+    struct aba shard = cli_shard(c);
+    const struct request pin = cli_request(c, c->verb->kind, shard);
     json_t *document;
-
-    if (!cli_aba(c, c->args.words[0], &shard)) {
-        return CLI_USAGE;
-    }
-    if (to == NULL) {
-        return cli_fail(c, CLI_USAGE, "--to N: to which node?");
-    }
-    struct request pin = cli_request(c, c->verb->kind, shard);
-    if (!take_terms(c, &pin)) {
-        return CLI_USAGE;
-    }
     enum cli_exit status = make_known(c, &pin, &document);
     json_decref(document);
     if (status != CLI_DONE) {
@@ -312,34 +260,4 @@ enum cli_exit run_pin(struct cli *c)
     }
     json_decref(document);
     return status;
-}
-
-enum cli_exit run_unpin(struct cli *c)
-{
-    struct aba shard;
-    if (!cli_aba(c, c->args.words[0], &shard)) {
-        return CLI_USAGE;
-    }
-    const struct request r = cli_request(c, c->verb->kind, shard);
-    return show_change(c, &r);
-}
-
-enum cli_exit run_prefer(struct cli *c)
-{
-    struct aba shard;
-    if (!cli_aba(c, c->args.words[0], &shard)) {
-        return CLI_USAGE;
-    }
-    struct request r = cli_request(c, c->verb->kind, shard);
-    cli_argument(c, &r, "to", c->args.words[1]);
-    return show_change(c, &r);
-}
-
-enum cli_exit run_pause(struct cli *c)
-{
-    struct request r = cli_request(c, c->verb->kind, NO_SHARD);
-    if (c->verb->kind == REQUEST_PAUSE && !take_terms(c, &r)) {
-        return CLI_USAGE;
-    }
-    return show_change(c, &r);
 }

@@ -358,10 +358,10 @@ static enum cli_exit show(struct building *b)
         status = cli_show_long(c, document, lists, sizeof lists / sizeof lists[0]);
     }
     /* These two outputs have no place for it. */
-    if ((are_files_shown || c->args.output == OUTPUT_JSONL) && lacking + b->counts[FATE_FOLDED] > 0) {
-        (void)fprintf(stderr,
-                      "%" PRIu64 " payments are in no file, %" PRIu64 " came twice: -o json tells which\n",
-                      lacking, b->counts[FATE_FOLDED]);
+    if ((are_files_shown || c->args.output == OUTPUT_JSONL || c->args.output == OUTPUT_CSV) &&
+        lacking + b->counts[FATE_FOLDED] > 0) {
+        cli_note(c, "%" PRIu64 " payments are in no file, %" PRIu64 " came twice: -o json tells which",
+                 lacking, b->counts[FATE_FOLDED]);
     }
     json_decref(document);
     return b->counts[FATE_REFUSED] > 0 ? CLI_FAILED : status;

@@ -215,7 +215,7 @@ static void say_findings(const struct ach_file *f)
         bytes_printf(&out, "\n");
         table_clean(span_str(name_of(f->path)), &out);
         bytes_printf(&out, ": refused as a whole, nothing of it was submitted now:\n");
-        table_render(list->columns, list->columns_count, f->findings, true, TABLE_WIDTH, &out);
+        table_render(list->columns, list->columns_count, f->findings, true, table_width(), &out);
         if (ach_intake_is_file(span_str(f->intake.id))) {
             bytes_printf(&out, ACH_INTAKE_BEFORE, f->intake.id, f->intake.id);
         }

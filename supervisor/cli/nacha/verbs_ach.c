@@ -97,7 +97,7 @@ static void say_file(const json_t *file)
     } else {
         bytes_printf(&out, ": %" JSON_INTEGER_FORMAT " finding%s%s\n", count, count == 1 ? "" : "s",
                      count > ACH_FINDINGS_MAX ? ", of which the first are" : "");
-        table_render(list->columns, list->columns_count, findings, true, TABLE_WIDTH, &out);
+        table_render(list->columns, list->columns_count, findings, true, table_width(), &out);
     }
     cli_write(span_bytes(&out));
     bytes_release(&out);

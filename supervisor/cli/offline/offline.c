@@ -211,8 +211,10 @@ static enum sg_err lanes_find(const char *dir, struct lanes *l, struct arena *a,
     }
     (void)closedir(d);
     if (l->count == 0) {
+        bool is_parent = access(arena_printf(a, "%s/data/lane-0", dir), F_OK) == 0;
         return fail(a, out, SG_NOTFOUND,
-                    arena_printf(a, "%s holds no lane-0: it is no node's data directory (data_dir)", dir));
+                    arena_printf(a, "%s holds no lane-0: it is no node's data directory (data_dir)%s", dir,
+                                 is_parent ? ", but its subdirectory data is" : ""));
     }
     qsort(l->numbers, l->count, sizeof l->numbers[0], by_number);
     return SG_OK;

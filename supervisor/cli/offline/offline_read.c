@@ -15,6 +15,7 @@
 #include "supervisor/cli/args.h"
 #include "supervisor/cli/offline/offline.h"
 #include "supervisor/cli/offline/offline_journal.h"
+#include "supervisor/config/cluster_yaml.h"
 #include "supervisor/config/key_file.h"
 #include "supervisor/recover/take.h"
 #include "supervisor/verbs/table.h"
@@ -420,6 +421,27 @@ static enum lane_found check_lane(struct reading *g)
                                                : sg_err_text(err));
 }
 
+/* --- config export -------------------------------------------------------------------------- */
+
+static enum lane_found export_config(struct reading *g)
+{
+    if (g->lane != 0) {
+        return LANE_HAS_NOT;
+    }
+    struct catalog_model *m = catalog_model_new();
+    struct bytes yaml = BYTES_NONE;
+    enum sg_err err = catalog_model_load(m, &g->rows);
+    if (err == SG_OK) {
+        cluster_yaml_print(&m->cluster, &yaml);
+        (void)answer(g, &(const struct reply){.err = SG_OK, .data = span_bytes(&yaml)});
+    } else {
+        (void)answer_error(g, err, err == SG_CORRUPT ? kv_damage() : sg_err_text(err));
+    }
+    bytes_release(&yaml);
+    catalog_model_free(m);
+    return LANE_ANSWERED;
+}
+
 /* --- Any of them ---------------------------------------------------------------------------- */
 
 static enum lane_found read_rows(struct reading *g, const char *lane_dir)
@@ -435,6 +457,7 @@ static enum lane_found read_rows(struct reading *g, const char *lane_dir)
     g->rows.keys = g->keys;
     g->lost_lane = find_lost_lane(g, lane_dir);
     found = g->request->kind == REQUEST_SHARDS_LIST ? list_shards(g)
+            : g->request->kind == REQUEST_EXPORT    ? export_config(g)
             : g->request->kind == REQUEST_NONE      ? check_lane(g)
                                                     : read_one(g);
     offline_view_close(&g->now, g->rows.txn);

@@ -80,9 +80,6 @@ enum cli_exit run_compact(struct cli *c)
     size_t lanes = 0;
     uint64_t before = 0;
     uint64_t after = 0;
-    if (dir == NULL) {
-        return cli_fail(c, CLI_USAGE, "--data-dir DIR is needed: that of a node, which must be stopped");
-    }
     while (snprintf(path, sizeof path, "%s/lane-%zu", dir, lanes) < PATH_SIZE && access(path, F_OK) == 0) {
         uint64_t was = 0;
         uint64_t is = 0;

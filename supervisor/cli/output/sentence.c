@@ -1,439 +1,185 @@
-/* What a change did, as a sentence. JSON has the fields. */
+#include "supervisor/cli/output/sentence.h"
+
+#include <stdio.h>
 #include <string.h>
 
-#include "supervisor/cli/verbs.h"
+#include "supervisor/base/shell.h"
+#include "supervisor/cli/output/table.h"
+#include "supervisor/verbs/table.h"
 
-static const char *field(const json_t *o, const char *key)
-{
-    const char *text = json_string_value(json_object_get(o, key));
-    return text == NULL ? "" : text;
-}
+#define KEY_SIZE 32
 
-static void say(struct bytes *out, const char *text)
+/* Append 'shardgate VERB SUBJECT' for the verb that shows whether the change happened. */
+static void put_verify(const struct cli *c, struct bytes *out)
 {
-    table_clean(span_str(text), out);
-}
+    const struct verb_spec *verify = verb_named(c->verb->verify_with);
+    const struct verb_arg *wanted = verb_word_arg(verify, 0);
+    const struct verb_arg *given = c->args.words_count > 0 ? verb_word_arg(c->verb, 0) : NULL;
+    const char *subject =
+        wanted != NULL && given != NULL && wanted->type == given->type ? c->args.words[0] : NULL;
+    const char *shard = subject != NULL ? c->args.option[OPTION_SHARD] : NULL;
+    bool is_like_option = subject != NULL && subject[0] == '-';
+    char word[SHELL_WORD_SIZE(FILE_NAME_SIZE_MAX)];
 
-/* " --shard ABA", when the command line has it: what a pasted command needs. */
-static void say_shard(const struct cli *c, struct bytes *out)
-{
-    if (c->args.option[OPTION_SHARD] != NULL) {
-        bytes_printf(out, " --shard ");
-        say(out, c->args.option[OPTION_SHARD]);
+    bytes_printf(out, "'shardgate %s", verify->name);
+    if (subject != NULL && !is_like_option) {
+        bytes_printf(out, " %s", shell_word(subject, word, sizeof word));
     }
-}
-
-/* What the shard had to add: "cancelled already, at log index 7". */
-static void say_text(const json_t *o, struct bytes *out)
-{
-    if (field(o, "text")[0] != '\0') {
-        bytes_printf(out, " (");
-        say(out, field(o, "text"));
-        bytes_printf(out, ")");
+    if (shard != NULL) {
+        bytes_printf(out, " --shard %s", shell_word(shard, word, sizeof word));
     }
-}
-
-static void close_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    bytes_printf(out, "window ");
-    say(out, field(o, "window"));
-    bytes_printf(out, " is closed");
-    say_text(o, out);
-    bytes_printf(out, ": what was pending comes into files, see 'shardgate files list ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, "'\n");
-}
-
-static void release_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    const char *window = c->args.option[OPTION_WINDOW];
-
-    bytes_printf(out, window == NULL ? "all windows on hold" : "window ");
-    say(out, window == NULL ? "" : window);
-    bytes_printf(out, window == NULL ? " are released" : " is released");
-    say_text(o, out);
-    bytes_printf(out, ": the files go to the bank, see 'shardgate files list ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, "'\n");
-}
-
-/* " by stream test", if one is named. */
-static void say_stream(const struct cli *c, struct bytes *out)
-{
-    if (c->args.option[OPTION_STREAM] != NULL) {
-        bytes_printf(out, " by stream ");
-        say(out, c->args.option[OPTION_STREAM]);
+    if (is_like_option) {
+        bytes_printf(out, " -- %s", shell_word(subject, word, sizeof word));
     }
+    bytes_printf(out, "'");
 }
 
-/* By the window that is named, if there is one. */
-static void hold_sentence(const struct cli *c, const json_t *o, struct bytes *out)
+const char *cli_look(const struct cli *c, char out[CLI_LOOK_SIZE])
 {
-    const char *window = c->args.option[OPTION_WINDOW];
-    const char *ttl = c->args.option[OPTION_TTL];
-    bool is_shard = c->verb->kind == REQUEST_SHARDS_HOLD;
+    const struct verb_facts *facts = verb_facts(c->verb == NULL ? REQUEST_NONE : c->verb->kind);
+    bool is_repeatable = facts->repeat == VERB_AGAIN || facts->repeat == VERB_FOLDS;
+    struct bytes text = BYTES_NONE;
 
-    bytes_printf(out, is_shard ? "nothing new goes to the bank of " : "the files of the next window ");
-    say(out, is_shard ? c->args.words[0] : window != NULL ? window : "that closes");
-    say_stream(c, out);
-    bytes_printf(out, is_shard ? " for " : " stay here for ");
-    say(out, ttl != NULL ? ttl : "4h");
-    say_text(o, out);
-    bytes_printf(out, ", or until 'shardgate %s release ", is_shard ? "shards" : "windows");
-    say(out, c->args.words[0]);
-    if (c->args.option[OPTION_STREAM] != NULL) {
-        bytes_printf(out, " --stream ");
-        say(out, c->args.option[OPTION_STREAM]);
+    if (c->verb != NULL && c->verb->verify_with != NULL) {
+        bytes_printf(&text, "check with ");
+        put_verify(c, &text);
+        bytes_printf(&text, is_repeatable ? ", or repeat the command" : " before you repeat the command");
+    } else if (verb_is_change(facts) && is_repeatable) {
+        bytes_printf(&text, "repeat exactly the same command: it is idempotent");
     }
-    bytes_printf(out, "'\n");
+    (void)span_cstr(span_bytes(&text), out, CLI_LOOK_SIZE);
+    bytes_release(&text);
+    return out;
 }
 
-static void shard_release_sentence(const struct cli *c, const json_t *o, struct bytes *out)
+/* Append the value of a template's name. Append nothing if it has none. */
+static void put_value(const struct cli *c, const json_t *answer, struct span name, struct bytes *out)
 {
-    bytes_printf(out, "the hold of ");
-    say(out, c->args.words[0]);
-    say_stream(c, out);
-    bytes_printf(out, " has ended");
-    say_text(o, out);
-    bytes_printf(out, ": its files go to the bank\n");
-}
+    char key[KEY_SIZE];
+    const char *text = NULL;
 
-static void finalize_sentence(const json_t *o, struct bytes *out)
-{
-    bytes_printf(out, "the cluster %s level %" JSON_INTEGER_FORMAT "%s\n",
-                 json_is_true(json_object_get(o, "finalized")) ? "goes to" : "stands already at",
-                 json_integer_value(json_object_get(o, "level")),
-                 json_is_true(json_object_get(o, "finalized"))
-                     ? ": no node can go back to a version that does not speak it"
-                     : ": nothing was changed");
-}
-
-static void cancel_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    bytes_printf(out, "transfer ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, " is cancelled: it goes into no file");
-    say_text(o, out);
-    bytes_printf(out, "\n");
-}
-
-static void stop_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    bool resolve = c->verb->kind == REQUEST_FILES_RESOLVE;
-
-    bytes_printf(out, resolve ? "the hold of file " : "file ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, resolve ? " ends as " : " will not go to the bank");
-    say(out, resolve ? c->args.option[OPTION_AS] : "");
-    say_text(o, out);
-    bytes_printf(out, "; if a copy was staged it is taken back first: 'shardgate files show ");
-    say(out, c->args.words[0]);
-    say_shard(c, out);
-    bytes_printf(out, "'\n");
-}
-
-static void confirm_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    bytes_printf(out, "noted: the bank says that it has file ");
-    say(out, c->args.words[0]);
-    say_text(o, out);
-    bytes_printf(out, "\n");
-}
-
-static void resend_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    bytes_printf(out, "file ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, " goes to the bank again, the same bytes under the same name");
-    say_text(o, out);
-    bytes_printf(out, ": 'shardgate files show ");
-    say(out, c->args.words[0]);
-    say_shard(c, out);
-    bytes_printf(out, "'\n");
-}
-
-static void requeue_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    bytes_printf(out, c->args.option[OPTION_ENTRIES] != NULL ? "these payments of file "
-                                                             : "the payments of file ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, " go with the next file, under the same ids");
-    say_text(o, out);
-    bytes_printf(out, ": 'shardgate files show ");
-    say(out, c->args.words[0]);
-    say_shard(c, out);
-    bytes_printf(out, "' names it then\n");
-}
-
-static void file_hold_sentence(const struct cli *c, struct bytes *out)
-{
-    const char *ttl = c->args.option[OPTION_TTL];
-    bool is_held = c->verb->kind == REQUEST_FILES_HOLD;
-
-    bytes_printf(out, is_held ? "file " : "the hold of file ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, is_held ? " stays here for " : " has ended");
-    say(out, !is_held ? "" : ttl != NULL ? ttl : "4h");
-    bytes_printf(out, is_held ? ", or until 'shardgate files release " : ": see 'shardgate files show ");
-    say(out, c->args.words[0]);
-    say_shard(c, out);
-    bytes_printf(out, "'\n");
-}
-
-static void file_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    if (c->verb->kind == REQUEST_FILES_HOLD || c->verb->kind == REQUEST_FILES_RELEASE) {
-        file_hold_sentence(c, out);
-    } else if (c->verb->kind == REQUEST_FILES_CONFIRM) {
-        confirm_sentence(c, o, out);
-    } else if (c->verb->kind == REQUEST_FILES_RESEND) {
-        resend_sentence(c, o, out);
-    } else if (c->verb->kind == REQUEST_FILES_REQUEUE) {
-        requeue_sentence(c, o, out);
+    (void)span_cstr(name, key, sizeof key);
+    if (strcmp(key, "verify") == 0) {
+        put_verify(c, out);
+    } else if (key[0] == '.') {
+        const json_t *value = json_object_get(answer, key + 1);
+        value = json_is_array(value) ? json_array_get(value, 0) : value;
+        text = json_is_true(value) ? "true" : json_string_value(value);
+        if (json_is_integer(value)) {
+            bytes_printf(out, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
+        }
+    } else if (key[0] == '-') {
+        enum verb_option o = OPTION_NONE + 1;
+        while (strcmp(option_names[o].name, key + 2) != 0) {
+            CHECK(++o < OPTIONS);
+        }
+        text = c->args.option[o];
     } else {
-        stop_sentence(c, o, out);
+        CHECK((size_t)(key[0] - '0') < c->args.words_count);
+        text = c->args.words[key[0] - '0'];
+    }
+    table_clean(span_str(text == NULL ? "" : text), out);
+}
+
+/* Append a part of a template that has no brackets. */
+static void put_plain(const struct cli *c, const json_t *answer, const char *at, const char *end,
+                      struct bytes *out)
+{
+    while (at < end) {
+        if (*at != '{') {
+            bytes_append(out, at++, 1);
+            continue;
+        }
+        const char *close = strchr(at, '}');
+        const char *name_end = at + strcspn(at, ":}");
+        size_t before = out->n;
+        put_value(c, answer, span_of(at + 1, (size_t)(name_end - at - 1)), out);
+        if (out->n == before && name_end < close) {
+            bytes_append(out, name_end + 1, (size_t)(close - name_end - 1));
+        }
+        at = close + 1;
     }
 }
 
-static void transfer_sentence(const struct cli *c, const json_t *o, struct bytes *out)
+static void put_template(const struct cli *c, const json_t *answer, const char *at, struct bytes *out)
+{
+    for (const char *open; (open = strchr(at, '[')) != NULL;) {
+        const char *mark = strchr(open, '?');
+        const char *bar = mark + strcspn(mark, "|]");
+        const char *close = strchr(mark, ']');
+
+        put_plain(c, answer, at, open, out);
+        size_t before = out->n;
+        put_value(c, answer, span_of(open + 1, (size_t)(mark - open - 1)), out);
+        bool has_value = out->n > before;
+        out->n = before;
+        put_plain(c, answer, has_value ? mark + 1 : bar + 1, has_value ? bar : close, out);
+        at = close + 1;
+    }
+    put_plain(c, answer, at, at + strlen(at), out);
+}
+
+bool cli_sentence(const struct cli *c, const json_t *answer, struct bytes *out)
+{
+    size_t before = out->n;
+
+    if (c->verb->sentence != NULL) {
+        put_template(c, answer, c->verb->sentence, out);
+    }
+    if (c->say != NULL) {
+        bytes_append(out, " ", out->n > before);
+        c->say(c, answer, out);
+    }
+    bytes_append(out, "\n", out->n > before);
+    return out->n > before;
+}
+
+static bool has_outcome(const json_t *answer, const char *outcome)
+{
+    const char *text = json_string_value(json_object_get(answer, "outcome"));
+    return text != NULL && strcmp(text, outcome) == 0;
+}
+
+void say_leader_transfer(const struct cli *c, const json_t *answer, struct bytes *out)
 {
     static const struct {
         const char *outcome, *text;
     } rows[] = {
-        {"TRANSFERRED", "moved to"},
-        {"ALREADY_LEADER", "was there already, with"},
-        {"LEADER_CHANGED", "went to another node than wished,"},
-        {"LAG_TOO_HIGH", "stayed, because the replica lags too far behind, with"},
-        {"UNREACHABLE", "stayed, because the leader does not hear from that replica, with"},
-        {"REFUSED_NEAR_CUTOFF", "stayed with"},
-        {"REFUSED_PINNED", "stayed with"},
-        {"REFUSED_DRAINED", "stayed with"},
-        {"TIMED_OUT", "may have moved; by the last word it is with"},
+        {"TRANSFERRED", "moved to {.leader}"},
+        {"ALREADY_LEADER", "was already with {.leader}"},
+        {"LEADER_CHANGED", "went to {.leader:no node} instead"},
+        {"LAG_TOO_HIGH", "stayed with {.leader}, because the target lags too far behind"},
+        {"UNREACHABLE", "stayed with {.leader}, because the target is unreachable"},
+        {"TIMED_OUT", "may have moved; it was last seen with {.leader:no node}"},
     };
-    const char *leader = field(o, "leader");
-    const char *text = "is with";
+    const char *text = "stayed with {.leader:no node}";
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        text = strcmp(field(o, "outcome"), rows[i].outcome) == 0 ? rows[i].text : text;
+        text = has_outcome(answer, rows[i].outcome) ? rows[i].text : text;
     }
-    bytes_printf(out, "leadership of ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, " %s ", text);
-    say(out, leader[0] == '\0' ? "nobody" : leader);
-    bytes_printf(out, " (");
-    say(out, field(o, "outcome"));
-    bytes_printf(out, ", term %" JSON_INTEGER_FORMAT ", %" JSON_INTEGER_FORMAT " ms)",
-                 json_integer_value(json_object_get(o, "term")),
-                 json_integer_value(json_object_get(o, "took_ms")));
-    if (field(o, "why")[0] != '\0') {
-        bytes_printf(out, ": ");
-        say(out, field(o, "why"));
-    }
-    bytes_printf(out, "\n");
+    put_template(c, answer, "Leadership of {0} ", out);
+    put_template(c, answer, text, out);
+    put_template(c, answer, " ({.outcome}, term {.term}, {.took_ms} ms)[.why?: {.why}].", out);
 }
 
-static void distrust_sentence(const struct cli *c, const json_t *o, struct bytes *out)
+void say_rebuild(const struct cli *c, const json_t *answer, struct bytes *out)
 {
-    bool is_done = strcmp(field(o, "outcome"), "REBUILDING") == 0;
-
-    bytes_printf(out, is_done ? "the rows on " : "it is not known whether the replica on ");
-    say(out, c->args.words[1]);
-    bytes_printf(out, is_done ? " are replaced by the others': 'shardgate shards show "
-                              : " has heard of it: look at 'shardgate shards show ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, is_done ? "' tells when it is done\n" : "', and say it again\n");
+    put_template(
+        c, answer,
+        has_outcome(answer, "REBUILDING")
+            ? "The replica on {1} is being rebuilt. Follow it with {verify}."
+            : "The replica on {1} may not have got the order. Check with {verify}, and repeat the command.",
+        out);
 }
 
-static void key_sentence(const struct cli *c, const json_t *o, struct bytes *out)
+/* A node that still leads something gets the table of what is left instead. */
+void say_drain(const struct cli *c, const json_t *answer, struct bytes *out)
 {
-    const char *line = json_string_value(json_array_get(json_object_get(o, "changes"), 0));
-    if (line == NULL) {
-        bytes_printf(out, "nothing was to be changed\n");
-        return;
-    }
-    say(out, line);
-    bytes_printf(out,
-                 c->verb->kind == REQUEST_KEYS_ROTATE
-                     ? ": 'shardgate keys list' tells when all that was there is encrypted with it, too\n"
-                     : ": what backups have under it opens with the keys in those backups only\n");
-}
-
-/* "for 4h", as it was asked for. */
-static void say_ttl(const struct cli *c, struct bytes *out)
-{
-    const char *ttl = c->args.option[OPTION_TTL];
-    bytes_printf(out, " for ");
-    say(out, ttl != NULL ? ttl : "4h");
-}
-
-/* false: it is not drained yet, which the document tells. */
-static bool drain_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    if (strcmp(field(o, "outcome"), "DRAINED") != 0) {
-        return false;
-    }
-    bool is_down = json_is_true(json_object_get(o, "down"));
-    say(out, c->args.words[0]);
-    bytes_printf(out, is_down ? " does not answer, so it leads nothing, and gets nothing when it is back"
-                              : " leads nothing any more, and gets nothing back");
-    say_ttl(c, out);
-    bytes_printf(out, ", or until 'shardgate undrain ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, "' (DRAINED, %" JSON_INTEGER_FORMAT " ms)\n",
-                 json_integer_value(json_object_get(o, "took_ms")));
-    return true;
-}
-
-static void pin_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    say(out, c->args.words[0]);
-    bytes_printf(out, " is pinned to ");
-    say(out, c->args.option[OPTION_TO]);
-    say_ttl(c, out);
-    bytes_printf(out, ": ");
-    transfer_sentence(c, o, out);
-}
-
-/* What ended, or what is wished from now on. */
-static void steer_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    const char *word = c->args.words_count > 0 ? c->args.words[0] : "";
-    bool is_pause = c->verb->kind == REQUEST_PAUSE;
-    if (!json_is_true(json_object_get(o, "applied"))) {
-        bytes_printf(out, "nothing was to be changed\n");
-        return;
-    }
-    say(out, word);
-    bytes_printf(out, is_pause                                ? "leaders stay where they are"
-                      : c->verb->kind == REQUEST_UNDRAIN      ? " may lead again"
-                      : c->verb->kind == REQUEST_SHARDS_UNPIN ? " is pinned no more"
-                      : c->verb->kind == REQUEST_SHARDS_PREFER && strcmp(c->args.words[1], "none") == 0
-                          ? " has no preferred node any more"
-                      : c->verb->kind == REQUEST_SHARDS_PREFER
-                          ? " is led where you say, as soon as that can be"
-                          : "leaders go where they are preferred again");
-    if (is_pause) {
-        say_ttl(c, out);
-        bytes_printf(out, ", or until 'shardgate resume'");
-    }
-    bytes_printf(out, "\n");
-}
-
-/* false: it is not safe, or another verb about leaders. */
-static bool safe_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    if (!json_is_true(json_object_get(o, "safe"))) {
-        return false;
-    }
-    say(out, c->args.words[0]);
-    bytes_printf(out, " may stop: all else keeps a majority\n");
-    return true;
-}
-
-static void webhook_sentence(const struct cli *c, struct bytes *out)
-{
-    const char *from = c->args.option[OPTION_FROM];
-    say(out, c->args.words[1]);
-    bytes_printf(out, " is sent %s%s: 'shardgate webhooks list ",
-                 from == NULL ? "what was given up, and goes on" : "all events behind ",
-                 from == NULL ? "" : from);
-    say(out, c->args.words[0]);
-    bytes_printf(out, "' tells how far it is\n");
-}
-
-static void retry_sentence(const struct cli *c, struct bytes *out)
-{
-    bytes_printf(out, "inbound file ");
-    say(out, c->args.words[1]);
-    bytes_printf(out, " is tried again: 'shardgate inbound show ");
-    say(out, c->args.words[0]);
-    bytes_printf(out, " ");
-    say(out, c->args.words[1]);
-    bytes_printf(out, "' tells how far it is\n");
-}
-
-static void exception_sentence(const struct cli *c, const json_t *o, struct bytes *out)
-{
-    if (c->verb->kind == REQUEST_RECEIVERS_ALLOW) {
-        bytes_printf(out, "the account may be paid again");
-        say_text(o, out);
-        bytes_printf(out, "\n");
-        return;
-    }
-    bytes_printf(out, "exception ");
-    say(out, c->args.words[1]);
-    bytes_printf(out, c->args.option[OPTION_AS] != NULL ? " is accepted: its payment says so"
-                                                        : " is resolved: its payment stays as it was");
-    say_text(o, out);
-    bytes_printf(out, "\n");
-}
-
-bool cli_sentence(const struct cli *c, const json_t *document, struct bytes *out)
-{
-    switch ((unsigned)c->verb->kind) {
-    case REQUEST_WINDOWS_CLOSE:
-        close_sentence(c, document, out);
-        return true;
-    case REQUEST_WINDOWS_RELEASE:
-        release_sentence(c, document, out);
-        return true;
-    case REQUEST_SHARDS_HOLD:
-    case REQUEST_WINDOWS_HOLD:
-        hold_sentence(c, document, out);
-        return true;
-    case REQUEST_SHARDS_RELEASE:
-        shard_release_sentence(c, document, out);
-        return true;
-    case REQUEST_WEBHOOKS_RESET:
-        webhook_sentence(c, out);
-        return true;
-    case REQUEST_INBOUND_RETRY:
-        retry_sentence(c, out);
-        return true;
-    case REQUEST_EXCEPTIONS_RESOLVE:
-    case REQUEST_RECEIVERS_ALLOW:
-        exception_sentence(c, document, out);
-        return true;
-    case REQUEST_UPGRADE_FINALIZE:
-        finalize_sentence(document, out);
-        return true;
-    case REQUEST_KEYS_ROTATE:
-    case REQUEST_KEYS_RETIRE:
-        key_sentence(c, document, out);
-        return true;
-    case REQUEST_REPLICA_DISTRUST:
-        distrust_sentence(c, document, out);
-        return true;
-    case REQUEST_CANCEL:
-        cancel_sentence(c, document, out);
-        return true;
-    case REQUEST_FILES_HOLD:
-    case REQUEST_FILES_RELEASE:
-    case REQUEST_FILES_CANCEL:
-    case REQUEST_FILES_RESOLVE:
-    case REQUEST_FILES_CONFIRM:
-    case REQUEST_FILES_RESEND:
-    case REQUEST_FILES_REQUEUE:
-        file_sentence(c, document, out);
-        return true;
-    case REQUEST_LEADER_TRANSFER:
-        transfer_sentence(c, document, out);
-        return true;
-    case REQUEST_DRAIN:
-        return drain_sentence(c, document, out);
-    case REQUEST_LEADERS:
-        return safe_sentence(c, document, out);
-    case REQUEST_SHARDS_PIN:
-        pin_sentence(c, document, out);
-        return true;
-    case REQUEST_UNDRAIN:
-    case REQUEST_SHARDS_UNPIN:
-    case REQUEST_SHARDS_PREFER:
-    case REQUEST_PAUSE:
-    case REQUEST_RESUME:
-        steer_sentence(c, document, out);
-        return true;
-    default:
-        return false;
+    if (has_outcome(answer, "DRAINED")) {
+        put_template(c, answer,
+                     "{0} [.down?is down, and will lead nothing|leads nothing] for {--ttl:4h}, or until "
+                     "'shardgate nodes undrain {0}' "
+                     "(DRAINED, {.took_ms} ms).",
+                     out);
     }
 }

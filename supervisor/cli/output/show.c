@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "supervisor/cli/output/sentence.h"
 #include "supervisor/cli/verbs.h"
 
 void cli_write(struct span text)
@@ -170,7 +171,7 @@ static enum cli_exit show_text(const struct cli *c, const struct layout *l, cons
     struct bytes out = BYTES_NONE;
     enum cli_exit status = CLI_DONE;
     if (l->is_record) {
-        table_record(document, &out);
+        table_record(document, isatty(STDOUT_FILENO) && !c->args.is_wide, &out);
     }
     bool has_begun = out.n > 0;
     for (size_t i = 0; i < l->lists_count && status == CLI_DONE; i++) {
@@ -189,7 +190,7 @@ static enum cli_exit show_text(const struct cli *c, const struct layout *l, cons
                     bytes_printf(&out, "%s\n", list->title);
                 }
                 table_render(list->columns, list->columns_count, rows, is_first && !c->is_continued,
-                             c->args.is_wide ? 0 : TABLE_WIDTH, &out);
+                             c->args.is_wide ? 0 : table_width(), &out);
                 has_begun = has_begun || out.n > 0;
             }
             json_decref(rows);
@@ -202,9 +203,29 @@ static enum cli_exit show_text(const struct cli *c, const struct layout *l, cons
     return status;
 }
 
+/* Print the layout's first list, from the document or from a long list of that name. */
+static enum cli_exit show_csv(const struct cli *c, const json_t *document, const struct long_list *from)
+{
+    const struct layout_list *list = &c->layout->lists[0];
+    struct bytes out = BYTES_NONE;
+    enum cli_exit status = CLI_DONE;
+
+    for (bool is_first = true, has_more = true; has_more; is_first = false) {
+        json_t *rows =
+            from != NULL ? some_rows(from, &status) : json_incref(json_object_get(document, list->key));
+        has_more = from != NULL && json_array_size(rows) == LIST_ROWS_DEFAULT;
+        table_csv(list->columns, list->columns_count, rows, is_first && !c->is_continued, &out);
+        json_decref(rows);
+        cli_write(span_bytes(&out));
+        bytes_clear(&out);
+    }
+    bytes_release(&out);
+    return status;
+}
+
 void cli_show(const struct cli *c, const json_t *document)
 {
-    const struct layout *l = c->verb->layout == NULL ? &layout_record : c->verb->layout;
+    const struct layout *l = c->layout;
 
     switch (c->args.output) {
     case OUTPUT_JSON:
@@ -212,6 +233,9 @@ void cli_show(const struct cli *c, const json_t *document)
         break;
     case OUTPUT_JSONL:
         show_lines(l, document);
+        break;
+    case OUTPUT_CSV:
+        (void)show_csv(c, document, NULL); /* Only a long list can fail. */
         break;
     case OUTPUT_TEXT:
         if (!show_sentence(c, document)) {
@@ -224,11 +248,14 @@ void cli_show(const struct cli *c, const json_t *document)
 enum cli_exit cli_show_long(const struct cli *c, const json_t *document, const struct long_list *lists,
                             size_t count)
 {
-    const struct layout *l = c->verb->layout;
+    const struct layout *l = c->layout;
     const struct long_list *first = long_list_of(lists, count, l->lists[0].key);
     enum cli_exit status = CLI_DONE;
     if (c->args.output == OUTPUT_TEXT) {
         return show_text(c, l, document, lists, count);
+    }
+    if (c->args.output == OUTPUT_CSV) {
+        return show_csv(c, document, first);
     }
     if (c->args.output == OUTPUT_JSON || l->is_record) {
         return dump_long(document, lists, count,
@@ -241,4 +268,37 @@ enum cli_exit cli_show_long(const struct cli *c, const json_t *document, const s
         dump(row, JSON_COMPACT);
     }
     return status;
+}
+
+bool cli_waits(const struct cli *c, const json_t *document)
+{
+    const char *id = json_string_value(json_object_get(document, "proposal"));
+    if (id != NULL && c->args.output != OUTPUT_TEXT) {
+        cli_show(c, document);
+    } else if (id != NULL) {
+        struct bytes line = BYTES_NONE;
+        bytes_printf(&line, "nothing is changed yet: somebody else must approve it within a day, with "
+                            "'shardgate proposals approve ");
+        table_clean(span_str(id), &line);
+        bytes_printf(&line, "'\n");
+        cli_write(span_bytes(&line));
+        bytes_release(&line);
+    }
+    return id != NULL;
+}
+
+void cli_clean_lines(struct span text, struct bytes *out)
+{
+    size_t from = 0;
+
+    for (size_t i = 0; i < text.n; i++) {
+        if (text.p[i] == '\n') {
+            table_clean(span_of(text.p + from, i - from), out);
+            bytes_append(out, "\n", 1);
+            from = i + 1;
+        }
+    }
+    if (from < text.n) {
+        table_clean(span_of(text.p + from, text.n - from), out);
+    }
 }

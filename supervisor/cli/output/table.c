@@ -1,10 +1,13 @@
 #include "supervisor/cli/output/table.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "proto/base/limits.h"
 #include "proto/base/units.h"
@@ -35,10 +38,17 @@ json_t *table_json(struct span s)
 
 /* --- Cells ------------------------------------------------------------------------- */
 
-static void money(json_int_t cents, struct bytes *out)
+static void money(json_int_t cents, bool is_plain, struct bytes *out)
 {
     uint64_t n = cents < 0 ? 0 - (uint64_t)cents : (uint64_t)cents;
-    bytes_printf(out, "%s%" PRIu64 ".%02" PRIu64, cents < 0 ? "-" : "", n / 100, n % 100);
+    char digits[24];
+    int count = snprintf(digits, sizeof digits, "%" PRIu64, n / 100);
+
+    bytes_printf(out, "%s%s", cents < 0 ? "-" : "", is_plain ? "" : "$");
+    for (int i = 0; i < count; i++) {
+        bytes_printf(out, "%s%c", !is_plain && i > 0 && (count - i) % 3 == 0 ? "," : "", digits[i]);
+    }
+    bytes_printf(out, ".%02" PRIu64, n % 100);
 }
 
 /* Rounded up: what is not over has a second left. */
@@ -140,9 +150,14 @@ static void texts(const json_t *list, struct bytes *out)
     bytes_printf(out, "%s", json_array_size(list) == 0 ? "-" : "");
 }
 
+static bool is_empty(const json_t *value)
+{
+    return value == NULL || json_is_null(value) || (json_is_string(value) && json_string_length(value) == 0);
+}
+
 void table_cell(const json_t *value, enum cell_kind kind, struct bytes *out)
 {
-    if (value == NULL || json_is_null(value) || (json_is_string(value) && json_string_length(value) == 0)) {
+    if (is_empty(value)) {
         bytes_printf(out, "-");
     } else if (json_is_string(value) && kind == CELL_TIME) {
         local_time(value, out);
@@ -153,7 +168,7 @@ void table_cell(const json_t *value, enum cell_kind kind, struct bytes *out)
     } else if (json_is_string(value)) {
         table_clean(span_of(json_string_value(value), json_string_length(value)), out);
     } else if (json_is_integer(value) && kind == CELL_CENTS) {
-        money(json_integer_value(value), out);
+        money(json_integer_value(value), false, out);
     } else if (json_is_integer(value) && kind == CELL_DURATION) {
         duration(json_integer_value(value), out);
     } else if (json_is_boolean(value)) {
@@ -265,16 +280,11 @@ static void put_words(struct bytes *line, struct span text, size_t room, struct 
 }
 
 #define LAST_WIDTH_MIN 24 /* A narrower last column would be a ribbon. */
-#define BELOW_INDENT 4
 
-/* The text of the last column, which begins where line ends. */
-static void put_last(struct bytes *line, struct span text, size_t width, struct bytes *out)
+size_t table_width(void)
 {
-    if (line->n + LAST_WIDTH_MIN > width && line->n + text.n > width) {
-        end_line(line, out);
-        pad(line, BELOW_INDENT);
-    }
-    put_words(line, text, width > line->n ? width - line->n : 0, out);
+    struct winsize size;
+    return ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0 ? size.ws_col : SIZE_MAX;
 }
 
 static bool is_in_any(const json_t *rows, const char *key)
@@ -323,8 +333,8 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
                          (shown[k]->kind == CELL_TEXT || shown[k]->kind == CELL_LIST);
             cell_of(shown[k], row, width > 0, &cell);
             pad(&line, k == 0 ? 0 : strlen(GAP));
-            if (wraps) {
-                put_last(&line, span_bytes(&cell), width, out);
+            if (wraps && line.n + LAST_WIDTH_MIN <= width && line.n + cell.n > width) {
+                put_words(&line, span_bytes(&cell), width - line.n, out);
             } else {
                 put(&line, span_bytes(&cell), widths[k], is_right(shown[k]));
             }
@@ -335,12 +345,62 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
     bytes_release(&cell);
 }
 
+/* --- CSV ---------------------------------------------------------------------------- */
+
+static void csv_cell(const struct column *c, const json_t *row, struct bytes *scratch, struct bytes *out)
+{
+    const json_t *value = value_at(row, c->key);
+
+    if (json_is_integer(value) && c->kind == CELL_CENTS) {
+        money(json_integer_value(value), true, out);
+        return;
+    }
+    if (json_is_integer(value)) {
+        compact(value, out);
+        return;
+    }
+    if (is_empty(value) || (json_is_array(value) && json_array_size(value) == 0)) {
+        return;
+    }
+    bytes_clear(scratch);
+    table_cell(value, c->kind == CELL_LIST ? CELL_LIST : CELL_TEXT, scratch);
+    bytes_append(scratch, "", 1);
+    const char *text = (const char *)scratch->p;
+    bool is_formula = strspn(text + strspn(text, " "), "=+-@") > 0;
+    bytes_printf(out, "\"%s", is_formula ? "'" : "");
+    for (; *text != '\0'; text++) {
+        bytes_append(out, "\"", *text == '"');
+        bytes_append(out, text, 1);
+    }
+    bytes_append(out, "\"", 1);
+}
+
+void table_csv(const struct column *columns, size_t count, const json_t *rows, bool heads, struct bytes *out)
+{
+    struct bytes scratch = BYTES_NONE;
+
+    for (size_t k = 0; heads && k < count; k++) {
+        for (const char *p = columns[k].head; *p != '\0'; p++) {
+            bytes_printf(out, "%c", *p == ' ' ? '_' : tolower((unsigned char)*p));
+        }
+        bytes_printf(out, k + 1 < count ? "," : "\r\n");
+    }
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        for (size_t k = 0; k < count; k++) {
+            csv_cell(&columns[k], json_array_get(rows, i), &scratch, out);
+            bytes_printf(out, k + 1 < count ? "," : "\r\n");
+        }
+    }
+    bytes_release(&scratch);
+}
+
 /* --- Records ------------------------------------------------------------------------- */
 
 /* Walks the object twice: once for the width of the keys, once to print. */
 struct record {
     struct bytes *out; /* NULL: only the width. */
     size_t width;
+    bool omits_empty;
 };
 
 static bool ends_with(const char *text, const char *end)
@@ -385,7 +445,7 @@ static void record_walk(struct record *r, const char *prefix, const json_t *obje
         (void)snprintf(key, sizeof key, "%s%s%.*s", prefix, prefix[0] == '\0' ? "" : ".",
                        (int)(clean.n < KEY_SIZE ? clean.n : KEY_SIZE), (const char *)clean.p);
         bytes_release(&clean);
-        if (strcmp(key, "v") == 0 || is_rows) {
+        if (strcmp(key, "v") == 0 || is_rows || (r->omits_empty && is_empty(value))) {
             continue;
         }
         /* Metadata is the client's: its keys mean nothing here. */
@@ -397,9 +457,9 @@ static void record_walk(struct record *r, const char *prefix, const json_t *obje
     }
 }
 
-void table_record(const json_t *object, struct bytes *out)
+void table_record(const json_t *object, bool omits_empty, struct bytes *out)
 {
-    struct record r = {.out = NULL, .width = 0};
+    struct record r = {.out = NULL, .width = 0, .omits_empty = omits_empty};
     record_walk(&r, "", object);
     r.out = out;
     record_walk(&r, "", object);

@@ -9,7 +9,7 @@
 
 #include "proto/base/bytes.h"
 
-/* NUMBER and CENTS stand to the right. CENTS is money, printed in dollars. TIME
+/* NUMBER and CENTS stand to the right. CENTS is money, printed as $1,250.00. TIME
  * is RFC 3339 in UTC, printed in the local zone. ID is a transfer's: one that is
  * longer than ids may be, since it was never accepted, is cut and ends with "...". LIST is
  * an array of texts. DURATION is milliseconds, printed as 40s, 3m20s or 2h05m, to the right. Of a DIGEST a table
@@ -34,13 +34,13 @@ struct column {
 };
 
 #define TABLE_DIGEST_SIZE 16 /* Enough for an eye to tell two apart. */
-#define TABLE_WIDTH 100      /* Of a terminal, and of a mail. */
 
-/* A line of heads (if heads), then one for each object of rows. width: what a line
- * may have; 0: no limit. With a limit the columns that are wide are left out, and a
- * text in the last column goes on in further lines below its beginning, broken at
- * blanks, but never within '...', which people paste. Where the other columns leave it
- * next to no room, a text that does not fit stands below its row, indented. */
+/* Return the width of the terminal on standard output, or SIZE_MAX if it is no terminal. */
+size_t table_width(void);
+
+/* Append a line of headings (if heads), then a line for each object of rows. With width 0 every column is shown. Otherwise wide
+ * columns are left out, and a text in the last column wraps within that column if it has room: at blanks, but never inside
+ * '...', which people paste. */
 void table_render(const struct column *columns, size_t count, const json_t *rows, bool heads, size_t width,
                   struct bytes *out);
 
@@ -48,7 +48,11 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
  * arrays of objects left out (they are tables). A number is money when its key
  * ends with _cents (which is left out then) or is "amount"; a text is a time when
  * it looks like one. */
-void table_record(const json_t *object, struct bytes *out);
+void table_record(const json_t *object, bool omits_empty, struct bytes *out);
+
+/* Append the same rows as CSV (RFC 4180), with every column. Money is in dollars and times are in UTC. A text that a spreadsheet
+ * would run as a formula gets an apostrophe in front. */
+void table_csv(const struct column *columns, size_t count, const json_t *rows, bool heads, struct bytes *out);
 
 /* One value. null, nothing and an empty text are "-". */
 void table_cell(const json_t *value, enum cell_kind kind, struct bytes *out);

@@ -42,17 +42,20 @@ static bool text_of(struct http_visit *v, const json_t *value, struct span *out)
 static bool take_member(struct http_visit *v, struct request *r, const char *name, const json_t *value)
 {
     struct request_arg *arg = &r->args[r->args_count];
-    bool is_given;
+    bool is_given = false;
+    char why[HTTP_DETAIL_SIZE];
 
+    if (json_is_null(value)) {
+        return true;
+    }
     arg->name = arena_dup(&v->arena, span_str(name));
-    if (!http_route_takes(v->route, arg->name) || r->args_count == REQUEST_ARGS_MAX ||
-        request_arg(r, name).n > 0 || !text_of(v, value, &arg->value)) {
-        http_fail(v, SG_INVALID, "%.64s: it takes %s, each once, as texts, numbers, true or false", name,
-                  v->route->args);
+    if (r->args_count == REQUEST_ARGS_MAX || request_arg(r, name).n > 0 || !text_of(v, value, &arg->value)) {
+        http_fail(v, SG_INVALID, "%.64s: give each argument once, as a string, a number, true or false",
+                  name);
         return false;
     }
-    if (!http_judge_flag(arg, &is_given)) {
-        http_fail(v, SG_INVALID, "%.64s: true or false is expected", name);
+    if (!http_route_check(v->route, arg, &is_given, why, sizeof why)) {
+        http_fail(v, SG_INVALID, "%s", why);
         return false;
     }
     r->args_count += is_given;
@@ -70,7 +73,7 @@ static bool take_body(struct http_visit *v, struct request *r)
     bool is_good = json_is_object(o);
 
     if (!is_good) {
-        http_fail(v, SG_INVALID, "a JSON object is expected, with its arguments: %s", v->route->args);
+        http_fail(v, SG_INVALID, "the body must be a JSON object with the arguments");
     }
     json_object_foreach(o, name, value)
     {
@@ -86,6 +89,11 @@ void http_run_verb(struct http_visit *v)
                         .routing_number = v->routing_number,
                         .args = arena_array(&v->arena, REQUEST_ARGS_MAX + 1, sizeof *r.args)};
 
+    FOR_EACH_ARG (arg, v->route->args) {
+        if (arg->fixed != NULL) {
+            r.args[r.args_count++] = (struct request_arg){span_str(arg->wire), span_str(arg->fixed)};
+        }
+    }
     for (size_t i = 0; i < v->args_count; i++) {
         r.args[r.args_count++] = v->args[i];
     }
@@ -97,25 +105,13 @@ void http_run_verb(struct http_visit *v)
     }
 }
 
-/* "231380104-17" is number 17 of that shard; others are the cluster's. */
-void http_run_proposal(struct http_visit *v)
-{
-    struct span *id = &v->args[0].value;
-    const char *why = "";
-    const size_t n = ABA_TEXT_SIZE - 1;
-    if (id->n > n + 1 && id->p[n] == '-' && aba_parse(span_of(id->p, n), &v->routing_number, &why) == SG_OK) {
-        *id = span_of(id->p + n + 1, id->n - n - 1);
-    }
-    http_run_verb(v);
-}
-
 void http_run_apply(struct http_visit *v)
 {
     struct request_arg args[REQUEST_ARGS_MAX] = {
         {span_str("yaml"), span_bytes(&v->x->body)},
         {span_str("source"), span_str("the content")},
     };
-    struct request r = {.kind = REQUEST_APPLY, .args = args, .args_count = 2};
+    struct request r = {.kind = v->route->kind, .args = args, .args_count = 2};
     for (size_t i = 0; i < v->target.args_count; i++) { /* dry_run, allow: its route takes no others. */
         args[r.args_count++] = v->target.args[i];
     }

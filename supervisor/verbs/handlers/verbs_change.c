@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "proto/level.h"
 #include "supervisor/verbs/json.h"
+#include "supervisor/verbs/spec.h"
 #include "supervisor/verbs/verbs.h"
 
 #define TRANSFER_POLL_MS 2
@@ -61,19 +62,6 @@ static void command_done(struct shard_command *command, enum sg_err err, const s
                 command->command.kind == COMMAND_CLOSE ? command->command.close.window.name : "", reason);
 }
 
-static bool needs_reason(const struct call *c)
-{
-    static const enum request_kind kinds[] = {
-        REQUEST_FILES_RESOLVE,    REQUEST_FILES_CONFIRM, REQUEST_FILES_RESEND, REQUEST_TRANSFERS_HOLD,
-        REQUEST_TRANSFERS_REFUSE, REQUEST_SHARDS_HOLD,   REQUEST_WINDOWS_HOLD, REQUEST_EXCEPTIONS_RESOLVE,
-        REQUEST_RECEIVERS_ALLOW,  REQUEST_FILES_HOLD};
-    bool needs = false;
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        needs = needs || c->request.kind == kinds[i];
-    }
-    return needs;
-}
-
 uint64_t verb_file_number(struct call *c, struct lane_slot *s)
 {
     struct call_view v;
@@ -115,8 +103,9 @@ static bool take_stream(struct call *c, struct span *out)
     return true;
 }
 
-static bool fill_close(struct call *c, struct command *out)
+static bool fill_close(struct call *c, struct lane_slot *s, struct command *out)
 {
+    (void)s;
     out->kind = COMMAND_CLOSE;
     out->close.manual = true;
     out->close.window.day = DAY_NONE; /* Today in the shard's zone. */
@@ -172,8 +161,9 @@ static bool fill_suspend(struct call *c, struct lane_slot *s, struct command *ou
 }
 
 /* Who decides stands beside the payment. */
-static bool fill_screen(struct call *c, struct command *out)
+static bool fill_screen(struct call *c, struct lane_slot *s, struct command *out)
 {
+    (void)s;
     out->kind = COMMAND_SCREEN;
     out->by = span_str(c->name);
     out->screen.verdict = c->request.kind == REQUEST_TRANSFERS_HOLD      ? SCREEN_HOLD
@@ -184,8 +174,9 @@ static bool fill_screen(struct call *c, struct command *out)
     return out->screen.verdict != SCREEN_HOLD || take_ttl(c, &out->screen.for_ms);
 }
 
-static bool fill_webhook(struct call *c, struct command *out)
+static bool fill_webhook(struct call *c, struct lane_slot *s, struct command *out)
 {
+    (void)s;
     struct span name = request_arg(&c->request, "webhook");
     if (name.n == 0 || name.n > NAME_SIZE_MAX) {
         call_fail(c, SG_INVALID, "webhook: the name that the configuration gives it is expected");
@@ -201,8 +192,9 @@ static bool fill_webhook(struct call *c, struct command *out)
 }
 
 /* Without "as" it changes nothing of the payment. */
-static bool fill_decide(struct call *c, struct command *out)
+static bool fill_decide(struct call *c, struct lane_slot *s, struct command *out)
 {
+    (void)s;
     struct span as = request_arg(&c->request, "as");
     if (as.n > 0 && !span_is(as, "accepted")) {
         call_fail(c, SG_INVALID,
@@ -243,54 +235,35 @@ static bool fill_file(struct call *c, struct lane_slot *s, struct command *out)
     return true;
 }
 
+static bool fill_cancel(struct call *c, struct lane_slot *s, struct command *out)
+{
+    (void)s;
+    out->kind = COMMAND_CANCEL;
+    out->cancel.id = request_arg(&c->request, "id");
+    out->cancel.reason = request_arg(&c->request, "reason");
+    out->cancel.ahead = call_flag(c, "force");
+    return true;
+}
+
+#define REQUEST(id, place, repeats, role, ...) [REQUEST_##id] = {.kind = REQUEST_##id, __VA_ARGS__},
+#define FILL(function) .fill = (function),
+static const struct {
+    enum request_kind kind;
+    bool (*fill)(struct call *c, struct lane_slot *s, struct command *out);
+} fills[REQUEST_KINDS] = {
+#include "supervisor/verbs/verbs.def"
+};
+
 static bool fill_command(struct call *c, struct lane_slot *s, struct command *out)
 {
-    if (needs_reason(c) && request_arg(&c->request, "reason").n == 0) {
-        call_fail(
-            c, SG_INVALID,
-            "%s needs a reason ('--reason TEXT', over HTTP 'reason'): it stands in the events of the shard",
-            call_name(c));
+    const struct verb_arg *reason = verb_option_arg(verb_sending(c->request.kind)->args, OPTION_REASON);
+
+    if (reason != NULL && reason->is_required && request_arg(&c->request, reason->wire).n == 0) {
+        call_fail(c, SG_INVALID, "%s needs a reason ('--reason TEXT', over HTTP 'reason'): %s", call_name(c),
+                  reason->help);
         return false;
     }
-    switch ((unsigned)c->request.kind) {
-    case REQUEST_PROPOSALS_APPROVE:
-    case REQUEST_PROPOSALS_REJECT:
-        return proposal_fill(c, s, out);
-    case REQUEST_WINDOWS_CLOSE:
-        return fill_close(c, out);
-    case REQUEST_WINDOWS_RELEASE:
-    case REQUEST_SHARDS_RELEASE:
-    case REQUEST_FILES_RELEASE:
-        return fill_release(c, s, out);
-    case REQUEST_WINDOWS_HOLD:
-    case REQUEST_SHARDS_HOLD:
-    case REQUEST_FILES_HOLD:
-        return fill_suspend(c, s, out);
-    case REQUEST_TRANSFERS_HOLD:
-    case REQUEST_TRANSFERS_RELEASE:
-    case REQUEST_TRANSFERS_REFUSE:
-        return fill_screen(c, out);
-    case REQUEST_WEBHOOKS_RESET:
-        return fill_webhook(c, out);
-    case REQUEST_INBOUND_PUT:
-    case REQUEST_INBOUND_RETRY:
-        return inbound_fill(c, out);
-    case REQUEST_EXCEPTIONS_RESOLVE:
-    case REQUEST_RECEIVERS_ALLOW:
-        return fill_decide(c, out);
-    case REQUEST_FILES_REQUEUE:
-        return requeue_fill(c, s, out);
-    case REQUEST_RETENTION_EXPORTED:
-        return retention_fill(c, out);
-    case REQUEST_CANCEL:
-        out->kind = COMMAND_CANCEL;
-        out->cancel.id = request_arg(&c->request, "id");
-        out->cancel.reason = request_arg(&c->request, "reason");
-        out->cancel.ahead = call_flag(c, "force");
-        return true;
-    default:
-        return fill_file(c, s, out);
-    }
+    return fills[c->request.kind].fill(c, s, out);
 }
 
 static void command_begin(struct call *c, struct lane_slot *s)

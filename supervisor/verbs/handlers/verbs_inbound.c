@@ -36,8 +36,9 @@ static bool fill_put(struct call *c, struct command *out)
     return true;
 }
 
-bool inbound_fill(struct call *c, struct command *out)
+bool inbound_fill(struct call *c, struct lane_slot *s, struct command *out)
 {
+    (void)s;
     out->kind = COMMAND_INBOUND;
     out->by = span_str(c->name);
     if (!call_number(c, "file", 0, &out->inbound.number)) {

@@ -288,32 +288,10 @@ static bool look_approved(struct call *c, struct lane_slot *s, const struct comm
     return true;
 }
 
-static uint32_t class_of(enum request_kind kind)
-{
-    switch ((unsigned)kind) {
-    case REQUEST_WINDOWS_RELEASE:
-    case REQUEST_TRANSFERS_RELEASE:
-    case REQUEST_SHARDS_RELEASE:
-    case REQUEST_FILES_RELEASE:
-    case REQUEST_FILES_RESOLVE:
-    case REQUEST_FILES_RESEND:
-    case REQUEST_FILES_CONFIRM:
-    case REQUEST_EXCEPTIONS_RESOLVE:
-    case REQUEST_RECEIVERS_ALLOW:
-    case REQUEST_INBOUND_PUT:
-    case REQUEST_FILES_REQUEUE:
-        return 1u << EYES_RELEASE;
-    case REQUEST_FILES_CANCEL:
-        return 1u << EYES_CANCEL;
-    default:
-        return 0;
-    }
-}
-
 bool proposal_wrap(struct call *c, struct lane_slot *s, struct command *command)
 {
     bool is_approved = false;
-    if ((class_of(c->request.kind) & c->four_eyes) == 0) {
+    if ((verb_facts(c->request.kind)->four_eyes & c->four_eyes) == 0) {
         return true;
     }
     if (!look_approved(c, s, command, &is_approved) || is_approved) {

@@ -3,8 +3,9 @@
 #include "supervisor/verbs/verbs.h"
 
 /* Who made an archive has read it back. */
-bool retention_fill(struct call *c, struct command *out)
+bool retention_fill(struct call *c, struct lane_slot *s, struct command *out)
 {
+    (void)s;
     struct exported *to = &out->expire.exported;
     out->kind = COMMAND_EXPIRE;
     out->by = span_str(c->name);

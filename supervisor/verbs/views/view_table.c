@@ -201,13 +201,18 @@ static bool view_of_audit_links(struct view *v, const struct view_args *a, struc
     return answered(out, view_audit_links(v, a->from));
 }
 
-#define VIEW_ROW(kind, where, repeat, right, run, done_before, view) [kind] = (view),
-static verb_view *const views[REQUEST_KINDS] = {VERB_TABLE(VIEW_ROW)};
-#undef VIEW_ROW
+#define REQUEST(id, place, repeats, role, ...) [REQUEST_##id] = {.kind = REQUEST_##id, __VA_ARGS__},
+#define VIEW(function) .view = (function),
+static const struct {
+    enum request_kind kind;
+    verb_view *view;
+} views[REQUEST_KINDS] = {
+#include "supervisor/verbs/verbs.def"
+};
 
 verb_view *verb_view_of(enum request_kind kind)
 {
-    return (unsigned)kind < REQUEST_KINDS ? views[kind] : NULL;
+    return (unsigned)kind < REQUEST_KINDS ? views[kind].view : NULL;
 }
 
 struct view_args view_args_of(const struct request *r)

@@ -47,7 +47,7 @@ static void check_tells_all(void **state)
 {
     struct cli_run *f = *state;
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "check", golden, NULL}), CLI_DONE);
-    assert_prints(f, "4 entries in 3 batches, debits 25.99, credits 15019.75: nothing is wrong\n");
+    assert_prints(f, "4 entries in 3 batches, debits $25.99, credits $15,019.75: nothing is wrong\n");
     input_of(f, 2 * 95 + 38, "6", false);
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "check", golden, f->path, NULL}), CLI_FAILED);
     assert_prints(f, ": 2 findings\n");
@@ -146,8 +146,8 @@ static void diff_is_by_payment(void **state)
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "diff", golden, f->path, NULL}), CLI_DONE);
     input_of(f, 2 * 95 + 38, "6", false);
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "diff", golden, f->path, NULL}), CLI_FAILED);
-    assert_prints(f, "1520.75");
-    assert_prints(f, "1520.76");
+    assert_prints(f, "$1,520.75");
+    assert_prints(f, "$1,520.76");
     assert_null(strstr(f->output, "KEN ITO"));
 }
 

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "supervisor/cli/verbs.h"
+#include "supervisor/cli/grammar.h"
 #include "supervisor/base/words.h"
 
 #define ARGC_MAX 8
@@ -41,7 +41,9 @@ static void options_stand_anywhere(void **state)
         assert_string_equal(a.words[0], "shards");
         assert_string_equal(a.words[1], "list");
         assert_string_equal(a.option[OPTION_LIMIT], "7");
-        assert_int_equal(args_given(&a), OPTION_BIT(OPTION_LIMIT));
+        for (size_t o = 0; o < OPTIONS; o++) {
+            assert_true((a.option[o] != NULL) == (o == OPTION_LIMIT));
+        }
     }
 }
 
@@ -74,7 +76,7 @@ static void bad_lines_are_refused(void **state)
         {"an empty value is none", {"--limit=", NULL}, "--limit needs a value"},
         {"a flag has no value", {"--reveal=yes", NULL}, "--reveal takes no value"},
         {"twice is a contradiction", {"--limit", "1", "--limit", "2", NULL}, "--limit is given twice"},
-        {"an output nobody knows", {"-o", "xml", NULL}, "known are text, wide, json and jsonl"},
+        {"an output nobody knows", {"-o", "xml", NULL}, "known are text, wide, json, jsonl and csv"},
         {"a time without meaning", {"--timeout", "soon", NULL}, "write it like 500ms"},
         {"no time at all", {"--timeout", "0s", NULL}, "write it like 500ms"},
     };
@@ -153,17 +155,16 @@ static void distances(void **state)
 static void every_verb_is_found(void **state)
 {
     (void)state;
-    for (size_t i = 0; i < verbs_count; i++) {
+    for (const struct verb_spec *v = verb_specs; v < verb_specs + verb_specs_count; v++) {
         char first[64];
-        const char *space = strchr(verbs[i].name, ' ');
-        size_t n = space == NULL ? strlen(verbs[i].name) : (size_t)(space - verbs[i].name);
+        const char *space = strchr(v->name, ' ');
         const char *words[3] = {first, space == NULL ? "extra" : space + 1, "more"};
+        const char *name = NULL;
         size_t used = 0;
-        (void)span_cstr(span_of(verbs[i].name, n), first, sizeof first);
-        assert_ptr_equal(verbs_find(words, 3, &used), &verbs[i]);
-        assert_int_equal(used, space == NULL ? 1 : 2);
-        assert_true(verbs[i].words_min <= verbs[i].words_max);
-        assert_true(verbs[i].run != NULL);
+        (void)span_cstr(span_of(v->name, strcspn(v->name, " ")), first, sizeof first);
+        bool is_found = grammar_find(words, 3, &name, &used) == v;
+        assert_true(is_found == (v->group != GROUP_HIDDEN));
+        assert_true(!is_found || used == (space == NULL ? 1 : 2));
     }
 }
 
@@ -185,8 +186,9 @@ static void other_verbs_are_explained(void **state)
         size_t count = rows[i].words[1] == NULL ? 1 : 2;
         size_t used;
         char why[256];
-        assert_null(verbs_find(rows[i].words, count, &used));
-        verbs_explain(rows[i].words, count, why, sizeof why);
+        const char *name;
+        assert_null(grammar_find(rows[i].words, count, &name, &used));
+        grammar_explain(rows[i].words, count, why, sizeof why);
         if (strstr(why, rows[i].why) == NULL) {
             fail_msg("%s: \"%s\" is not in \"%s\"", rows[i].reason, rows[i].why, why);
         }

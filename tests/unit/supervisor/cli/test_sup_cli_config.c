@@ -98,7 +98,7 @@ static void versions_are_named_by_number(void **state)
     assert_string_equal(f->output, "~ endpoint bank\n    - a: 1\n    + a: 2\n");
     assert_string_equal(f->asked, "config diff 0 from=41");
     assert_int_equal(cli_run(f, (const char *const[]){"config", "diff", "yesterday", NULL}), CLI_USAGE);
-    assert_has(f->errors, "'shardgate config history' lists them");
+    assert_has(f->errors, "invalid VERSION 'yesterday'");
     assert_int_equal(cli_run(f, (const char *const[]){"config", "rollback", "41", NULL}), CLI_DONE);
     assert_string_equal(f->output, "no changes\n");
     assert_string_equal(f->asked, "config rollback 0 version=41 dry_run=true");

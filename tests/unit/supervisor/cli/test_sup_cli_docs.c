@@ -75,33 +75,26 @@ static bool is_said(const struct printed *p)
 
 /* --- Would the tool take it? --------------------------------------------------------------------------- */
 
-static const struct cli_verb *judge(const struct printed *p, struct args *args)
+static const struct verb_spec *judge(const struct printed *p, struct args *args)
 {
-    uint64_t common = OPTION_BIT(OPTION_CONNECT) | OPTION_BIT(OPTION_CLUSTER) | OPTION_BIT(OPTION_TIMEOUT) |
-                      OPTION_BIT(OPTION_OUTPUT) | OPTION_BIT(OPTION_HELP);
-    uint64_t offline = OPTION_BIT(OPTION_DATA_DIR) | OPTION_BIT(OPTION_ARCHIVE) | OPTION_BIT(OPTION_KEY_FILE);
-    char why[256];
-    size_t used = 0;
+    struct cli c;
+    char *words[sizeof p->words / sizeof p->words[0]] = {NULL};
 
-    if (args_parse(p->count, p->words, args, why, sizeof why) != SG_OK) {
-        fail_msg("%s:%u: %s", p->file, p->line, why);
+    for (int i = 0; i < p->count; i++) { /* Documents may show placeholders. */
+        words[i] = strcmp(p->words[i], "ABA") == 0 ? "231380104"
+                   : strcmp(p->words[i], "N") == 0 ? "1"
+                                                   : p->words[i];
     }
-    const struct cli_verb *v = verbs_find(args->words, args->words_count, &used);
-    if (v == NULL) {
-        fail_msg("%s:%u: there is no verb %s", p->file, p->line, p->words[1]);
-        return NULL;
+    if (!cli_takes(p->count, words, &c)) {
+        fail_msg("%s:%u: the tool does not take this command", p->file, p->line);
     }
-    uint64_t allowed = v->options | common | (v->where == VERB_BOTH ? offline : 0);
-    size_t rest = args->words_count - used;
-    if ((args_given(args) & ~allowed) != 0 || rest < v->words_min || rest > v->words_max) {
-        fail_msg("%s:%u: '%s' takes no such options or words", p->file, p->line, v->name);
-    }
-    return v;
+    *args = c.args;
+    return c.verb;
 }
 
 /* --- Does it do what is said? ---------------------------------------------------------------------------- */
 
-static bool needs_no_cluster(const struct cli_verb *v, const struct args *args)
+static bool needs_no_cluster(const struct verb_spec *v, const struct args *args)
 {
     return (v->where == VERB_ALONE && v->kind == REQUEST_NONE) ||
            (v->kind == REQUEST_APPLY && args->option[OPTION_CHECK] != NULL &&
@@ -187,7 +180,7 @@ static unsigned read_document(struct cli_run *f, const char *path)
             (void)snprintf(p->text, sizeof p->text, "%.*s", (int)line_size(begin), begin);
             cut(p);
             if (!is_said(p)) {
-                const struct cli_verb *v = judge(p, &args);
+                const struct verb_spec *v = judge(p, &args);
                 if (needs_no_cluster(v, &args) && has_files(p)) {
                     if (p->has_output) {
                         take_output(p, at + line_size(at) + 1);

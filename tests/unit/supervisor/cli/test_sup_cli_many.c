@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "supervisor/cli/output/sentence.h"
 #include "supervisor/cli/verbs.h"
 #include "supervisor/client/monitor.h"
 #include "tests/support/cli_run.h"
@@ -264,73 +265,67 @@ static const struct {
     {REQUEST_WINDOWS_CLOSE,
      "{\"outcome\":\"done\",\"index\":9,\"file\":0,\"window\":\"M1\",\"text\":\"\"}",
      {"windows", "close", "231380104", NULL},
-     "window M1 is closed: what was pending comes into files, see 'shardgate files list 231380104'\n"},
+     "Window M1 is closed. See its files with 'shardgate files list 231380104'.\n"},
     {REQUEST_WINDOWS_RELEASE,
      "{\"outcome\":\"done\",\"index\":9,\"file\":0,\"text\":\"\"}",
      {"windows", "release", "231380104", NULL},
-     "all windows on hold are released: the files go to the bank, see 'shardgate files list "
-     "231380104'\n"},
+     "All held windows are released. See the uploads with 'shardgate files list 231380104'.\n"},
     {REQUEST_SHARDS_HOLD,
      "{\"outcome\":\"done\",\"index\":9,\"file\":0,\"text\":\"\"}",
      {"shards", "hold", "231380104", "--reason", "a list", "--ttl", "30m", NULL},
-     "nothing new goes to the bank of 231380104 for 30m, or until 'shardgate shards release "
-     "231380104'\n"},
+     "Uploads of 231380104 are paused for 30m, or until 'shardgate shards release 231380104'.\n"},
     {REQUEST_WINDOWS_HOLD,
      "{\"outcome\":\"done\",\"index\":9,\"file\":0,\"text\":\"\"}",
      {"windows", "hold", "231380104", "--reason", "a list", "--window", "ND", NULL},
-     "the files of the next window ND stay here for 4h, or until 'shardgate windows release "
-     "231380104'\n"},
+     "Uploads of the next window ND are paused for 4h, or until 'shardgate windows release 231380104'.\n"},
     {REQUEST_SHARDS_RELEASE,
      "{\"outcome\":\"done\",\"index\":9,\"file\":0,\"text\":\"\"}",
      {"shards", "release", "231380104", NULL},
-     "the hold of 231380104 has ended: its files go to the bank\n"},
+     "Uploads of 231380104 are resumed.\n"},
     {REQUEST_UPGRADE_FINALIZE,
      "{\"level\":2,\"finalized\":false}",
      {"upgrade", "finalize", NULL},
-     "the cluster stands already at level 2: nothing was changed\n"},
+     "The cluster is already at level 2. Nothing to change.\n"},
     {REQUEST_UPGRADE_FINALIZE,
      "{\"level\":2,\"finalized\":true}",
      {"upgrade", "finalize", NULL},
-     "the cluster goes to level 2: no node can go back to a version that does not speak it\n"},
+     "The cluster is moving to level 2. Nodes can no longer run a version without it.\n"},
     {REQUEST_CANCEL,
      "{\"outcome\":\"done\",\"index\":9,\"window\":\"\",\"text\":\"cancelled already, at log index 7\"}",
      {"transfers", "cancel", "a", "--shard", "231380104", NULL},
-     "transfer a is cancelled: it goes into no file (cancelled already, at log index 7)\n"},
+     "Payment a is canceled (cancelled already, at log index 7).\n"},
     {REQUEST_FILES_CANCEL,
      "{\"outcome\":\"done\",\"index\":9,\"file\":1,\"text\":\"\"}",
      {"files", "cancel", "1", "--shard", "231380104", NULL},
-     "file 1 will not go to the bank; if a copy was staged it is taken back first: 'shardgate files show "
-     "1 "
-     "--shard 231380104'\n"},
+     "File 1 is being canceled. A staged copy is withdrawn first. Follow it with 'shardgate files show 1 --shard 231380104'.\n"},
     {REQUEST_FILES_RESOLVE,
      "{\"outcome\":\"done\",\"index\":9,\"file\":1,\"text\":\"\"}",
      {"files", "resolve", "1", "--shard", "231380104", "--as", "uploaded", "--reason", "seen", NULL},
-     "the hold of file 1 ends as uploaded; if a copy was staged it is taken back first: 'shardgate files "
-     "show 1 --shard 231380104'\n"},
+     "File 1 is resolved as uploaded. A staged copy is withdrawn first. Follow it with 'shardgate files show 1 --shard 231380104'.\n"},
     {REQUEST_LEADER_TRANSFER,
      "{\"leader\":\"n2\",\"term\":3,\"outcome\":\"TRANSFERRED\",\"took_ms\":2}",
      {"leader", "transfer", "231380104", NULL},
-     "leadership of 231380104 moved to n2 (TRANSFERRED, term 3, 2 ms)\n"},
+     "Leadership of 231380104 moved to n2 (TRANSFERRED, term 3, 2 ms).\n"},
     {REQUEST_LEADER_TRANSFER,
      "{\"leader\":\"n1\",\"term\":3,\"outcome\":\"REFUSED_NEAR_CUTOFF\",\"took_ms\":0,\"why\":\"ND is "
      "near\"}",
      {"leader", "transfer", "231380104", NULL},
-     "leadership of 231380104 stayed with n1 (REFUSED_NEAR_CUTOFF, term 3, 0 ms): ND is near\n"},
-    {REQUEST_UNDRAIN, "{\"applied\":true}", {"undrain", "n2", NULL}, "n2 may lead again\n"},
-    {REQUEST_UNDRAIN, "{\"applied\":false}", {"undrain", "n2", NULL}, "nothing was to be changed\n"},
+     "Leadership of 231380104 stayed with n1 (REFUSED_NEAR_CUTOFF, term 3, 0 ms): ND is near.\n"},
+    {REQUEST_UNDRAIN, "{\"applied\":true}", {"undrain", "n2", NULL}, "n2 may lead again.\n"},
+    {REQUEST_UNDRAIN, "{\"applied\":false}", {"undrain", "n2", NULL}, "Nothing to change.\n"},
     {REQUEST_SHARDS_UNPIN,
      "{\"applied\":true}",
      {"shards", "unpin", "231380104", NULL},
-     "231380104 is pinned no more\n"},
+     "231380104 is no longer pinned.\n"},
     {REQUEST_SHARDS_PREFER,
      "{\"applied\":true}",
      {"shards", "prefer", "231380104", "n2,n3", NULL},
-     "231380104 is led where you say, as soon as that can be\n"},
+     "Preferred leaders of 231380104: n2,n3.\n"},
     {REQUEST_PAUSE,
      "{\"applied\":true}",
      {"pause", "--ttl", "1h", NULL},
-     "leaders stay where they are for 1h, or until 'shardgate resume'\n"},
-    {REQUEST_RESUME, "{\"applied\":true}", {"resume", NULL}, "leaders go where they are preferred again\n"},
+     "Automatic leader moves are paused for 1h, or until 'shardgate resume'.\n"},
+    {REQUEST_RESUME, "{\"applied\":true}", {"resume", NULL}, "Automatic leader moves are resumed.\n"},
 };
 
 static void a_change_is_told_in_a_sentence(void **state)
@@ -379,7 +374,7 @@ static void a_drain_is_done_when_the_node_says_so(void **state)
         {"{\"v\":1,\"drained\":false,\"leads\":[]}", CLI_UNKNOWN, "UNKNOWN"},
         {"{\"v\":1,\"drained\":true,\"leads\":[{\"group\":\"231380104\",\"stays\":\"ND is near\"}]}",
          CLI_FAILED, "ND is near"},
-        {"{\"v\":1,\"drained\":true,\"leads\":[]}", CLI_DONE, "n1 leads nothing any more"},
+        {"{\"v\":1,\"drained\":true,\"leads\":[]}", CLI_DONE, "n1 leads nothing for 4h"},
     };
     struct cli_run *f = *state;
     char nodes[256];
@@ -436,7 +431,7 @@ static void a_node_is_down_when_nobody_hears_it(void **state)
                    its_address, by_name(its_address));
     f->json[REQUEST_NODES_LIST] = nodes;
     assert_int_equal(cli_run(f, line), CLI_DONE);
-    assert_non_null(strstr(f->output, "n1 does not answer"));
+    assert_non_null(strstr(f->output, "n1 is down"));
 }
 
 /* One node leads all, and the other one none: is it slow? */
@@ -478,30 +473,30 @@ static void each_change_can_be_looked_at(void **state)
     static const struct {
         const char *verb, *word, *look;
     } rows[] = {
-        {"users add", "alice", "look with 'shardgate users show alice', or say it again"},
-        {"services disable", "pay", "look with 'shardgate services show pay', or say it again"},
-        {"upgrade finalize", NULL, "look with 'shardgate upgrade status', or finalize it again"},
-        {"replica distrust", "231380104", "look with 'shardgate shards show 231380104' before you repeat it"},
-        {"windows hold", "231380104", "look with 'shardgate shards show 231380104' before you repeat it"},
-        {"files resend", "7", "look with 'shardgate files show 7 --shard 231380104'"},
+        {"users add", "alice", "check with 'shardgate users show alice', or repeat the command"},
+        {"services disable", "pay", "check with 'shardgate services show pay', or repeat the command"},
+        {"upgrade finalize", NULL, "check with 'shardgate upgrade status', or repeat the command"},
+        {"replica distrust", "231380104",
+         "check with 'shardgate shards show 231380104' before you repeat the command"},
+        {"windows hold", "231380104",
+         "check with 'shardgate shards show 231380104' before you repeat the command"},
+        {"files resend", "7", "check with 'shardgate files show 7 --shard 231380104', or repeat the command"},
         {"exceptions resolve", "231380104",
-         "look with 'shardgate exceptions list 231380104', or say it again"},
+         "check with 'shardgate exceptions list 231380104', or repeat the command"},
     };
     char look[CLI_LOOK_SIZE];
     (void)state;
-    for (size_t i = 0; i < verbs_count; i++) {
-        const struct cli c = {.verb = &verbs[i]};
-        const struct request r = {.kind = verbs[i].kind};
-        if (verbs[i].kind != REQUEST_NONE && cli_is_change(&r) && cli_look(&c, look)[0] == '\0') {
-            fail_msg("'%s' changes something, and nothing tells how to look", verbs[i].name);
+    for (size_t i = 0; i < verb_specs_count; i++) {
+        const struct cli c = {.verb = &verb_specs[i]};
+        const struct request r = {.kind = c.verb->kind};
+        if (c.verb->group != GROUP_HIDDEN && cli_is_change(&r) && cli_look(&c, look)[0] == '\0') {
+            fail_msg("'%s' changes something, and nothing tells how to look", c.verb->name);
         }
     }
     for (size_t i = 0; i < ROWS(rows); i++) {
         struct cli c = {.args.words = {rows[i].word}, .args.words_count = rows[i].word == NULL ? 0 : 1};
-        for (size_t k = 0; k < verbs_count; k++) {
-            c.verb = strcmp(verbs[k].name, rows[i].verb) == 0 ? &verbs[k] : c.verb;
-        }
-        c.args.option[OPTION_SHARD] = "231380104";
+        c.verb = verb_named(rows[i].verb);
+        c.args.option[OPTION_SHARD] = strcmp(rows[i].verb, "files resend") == 0 ? "231380104" : NULL;
         assert_string_equal(cli_look(&c, look), rows[i].look);
     }
 }

@@ -48,11 +48,11 @@ static void cells(void **state)
         {"nor a line end", "\"a\\nb\"", CELL_TEXT, "a?b"},
         {"nor the other control characters", "\"\\u009b\\u007f\"", CELL_TEXT, "???"},
         {"a number", "-12", CELL_NUMBER, "-12"},
-        {"no cents", "0", CELL_CENTS, "0.00"},
-        {"a few cents", "7", CELL_CENTS, "0.07"},
-        {"dollars and cents", "123456", CELL_CENTS, "1234.56"},
-        {"less than nothing", "-5", CELL_CENTS, "-0.05"},
-        {"the least there is", "-9223372036854775808", CELL_CENTS, "-92233720368547758.08"},
+        {"no cents", "0", CELL_CENTS, "$0.00"},
+        {"a few cents", "7", CELL_CENTS, "$0.07"},
+        {"dollars and cents", "123456", CELL_CENTS, "$1,234.56"},
+        {"less than nothing", "-5", CELL_CENTS, "-$0.05"},
+        {"the least there is", "-9223372036854775808", CELL_CENTS, "-$92,233,720,368,547,758.08"},
         {"money that is no number is shown as it is", "\"much\"", CELL_CENTS, "much"},
         {"what is not over has a second left", "1", CELL_DURATION, "1s"},
         {"minutes", "200000", CELL_DURATION, "3m20s"},
@@ -89,13 +89,13 @@ static void columns_are_aligned(void **state)
     (void)state;
     table_render(columns, ROWS(columns), rows, true, 0, &out);
     assert_text(&out, "with heads",
-                "NAME      DEBIT  WHY\n"
-                "a       1234.56  x\n"
-                "longer     0.05  -\n");
+                "NAME        DEBIT  WHY\n"
+                "a       $1,234.56  x\n"
+                "longer      $0.05  -\n");
     table_render(columns, ROWS(columns), rows, false, 0, &out);
     assert_text(&out, "the same widths without heads",
-                "a       1234.56  x\n"
-                "longer     0.05  -\n");
+                "a       $1,234.56  x\n"
+                "longer      $0.05  -\n");
     json_decref(rows);
 }
 
@@ -150,12 +150,12 @@ static void a_record_shows_its_fields(void **state)
              "\"addenda\":[\"x\"],\"metadata\":{\"amount\":5}}");
     struct bytes out = BYTES_NONE;
     (void)state;
-    table_record(object, &out);
+    table_record(object, false, &out);
     assert_text(&out, "record",
                 "id               a\n"
-                "pending.debit    1.50\n"
+                "pending.debit    $1.50\n"
                 "pending.entries  2\n"
-                "amount           0.99\n"
+                "amount           $0.99\n"
                 "at               2026-11-23T10:00:00-05:00\n"
                 "addenda          [\"x\"]\n"
                 "metadata         {\"amount\":5}\n"); /* The client's 5 is not our cents. */
@@ -167,9 +167,36 @@ static void a_key_cannot_play_tricks(void **state)
     json_t *object = load("{\"a\\u001b[0m\":1}");
     struct bytes out = BYTES_NONE;
     (void)state;
-    table_record(object, &out);
+    table_record(object, false, &out);
     assert_text(&out, "key", "a?[0m  1\n");
     json_decref(object);
+}
+
+static void a_record_may_omit_empty_fields(void **state)
+{
+    json_t *object = load("{\"id\":\"a\",\"very_long_key\":null,\"why\":\"\",\"n\":0,\"ok\":false}");
+    struct bytes out = BYTES_NONE;
+    (void)state;
+    table_record(object, true, &out);
+    assert_text(&out, "record", "id  a\nn   0\nok  no\n");
+    json_decref(object);
+}
+
+static void csv_keeps_text_from_becoming_a_formula(void **state)
+{
+    static const struct column columns[] = {{"FULL NAME", "name", CELL_TEXT},
+                                            {"AMOUNT", "amount", CELL_CENTS, true}};
+    json_t *rows = load("[{\"name\":\"=1+1\",\"amount\":123456},{\"name\":\" "
+                        "@x\",\"amount\":-5},{\"name\":\"+a\"},{\"name\":\"-a\"},"
+                        "{\"name\":\"\\t=a\"},{\"name\":\"a,\\\"b\\\"\\n=c\"},{\"name\":null}]");
+    struct bytes out = BYTES_NONE;
+    (void)state;
+    table_csv(columns, ROWS(columns), rows, true, &out);
+    assert_text(
+        &out, "csv",
+        "full_name,amount\r\n\"'=1+1\",1234.56\r\n\"' @x\",-0.05\r\n\"'+a\",\r\n\"'-a\",\r\n\"?=a\",\r\n"
+        "\"a,\"\"b\"\"?=c\",\r\n,\r\n");
+    json_decref(rows);
 }
 
 static int set_zone(void **state)
@@ -203,12 +230,9 @@ static void a_table_fits_its_width(void **state)
                                              "a     short\n");
     bytes_clear(&out);
     table_render(columns, ROWS(columns), rows, true, 25, &out);
-    assert_text(&out, "without room beside its row, and a command is never broken",
+    assert_text(&out, "without room to wrap, a row stays on one line",
                 "KIND  TEXT\n"
-                "node\n"
-                "    does not answer: try\n"
-                "    'shardgate ping tcp://127.0.0.1:7431'\n"
-                "    there\n"
+                "node  does not answer: try 'shardgate ping tcp://127.0.0.1:7431' there\n"
                 "a     short\n");
     table_render(columns, ROWS(columns), rows, true, 0, &out);
     bytes_append(&out, "", 1);
@@ -227,6 +251,8 @@ int main(void)
         cmocka_unit_test(a_rare_column_needs_a_row_that_has_it),
         cmocka_unit_test(a_record_shows_its_fields),
         cmocka_unit_test(a_key_cannot_play_tricks),
+        cmocka_unit_test(a_record_may_omit_empty_fields),
+        cmocka_unit_test(csv_keeps_text_from_becoming_a_formula),
         cmocka_unit_test(a_table_fits_its_width),
     };
     return cmocka_run_group_tests(tests, set_zone, NULL);
