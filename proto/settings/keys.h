@@ -52,6 +52,7 @@ struct key {
     uint64_t least, most;     /* If not zero, these replace min and max for what a file may say. */
     size_t item_max;          /* Characters in one text of a list. */
     const char *const *words; /* NULL-terminated; "" marks a value that a file cannot choose. */
+    const char *zero_alias;   /* Another spelling of words[0], which export does not use. NULL: none. */
     bool is_inverted;         /* The member holds max minus what the file says. */
     uint64_t initial;         /* Stored when the key is absent. */
     const char *initial_text;

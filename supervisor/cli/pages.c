@@ -115,24 +115,6 @@ void pages_say_more(const struct pages *p)
     }
 }
 
-size_t shards_place(const json_t *rows, const char *aba)
-{
-    size_t low = 0;
-    size_t high = json_array_size(rows);
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        const char *there =
-            json_string_value(json_object_get(json_array_get(rows, middle), "routing_number"));
-        if (strcmp(there == NULL ? "" : there, aba) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
 /* Appends page's rows to all's, and takes over how far it is. */
 static void join(const char *key, json_t *all, const json_t *page)
 {

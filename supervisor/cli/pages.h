@@ -32,9 +32,6 @@ bool pages_go_on(const struct pages *p);
 /* On stderr, when the list is longer than --limit. */
 void pages_say_more(const struct pages *p);
 
-/* Among ascending rows of shards: the place of this one's row, or of the first behind it. */
-size_t shards_place(const json_t *rows, const char *aba);
-
 /* Shows the list of c's verb to its end or to --limit. Resets c->arena. */
 enum cli_exit pages_show(struct cli *c, struct aba shard);
 /* The same with pages.complete. */

@@ -75,7 +75,10 @@ static bool read_integer(const struct key_input *in)
         (void)yaml_bool(in->r, in->map, key->name, &flag);
         value = flag;
     } else if (key->type == KEY_CHOICE) {
-        value = yaml_choice(in->r, in->map, key->name, key->words, &small) ? (uint64_t)small - 1 : 0;
+        const struct yaml_node *given = yaml_get(in->map, key->name);
+        bool is_alias = key->zero_alias != NULL && given != NULL && span_is(given->text, key->zero_alias);
+        value =
+            !is_alias && yaml_choice(in->r, in->map, key->name, key->words, &small) ? (uint64_t)small - 1 : 0;
     } else {
         CHECK(key->type == KEY_ABA);
         (void)read_aba(in, &value);

@@ -372,7 +372,7 @@ static enum cli_exit make(struct export *x, const struct range *ranges, size_t c
     write_about(x, ranges, count);
     enum sg_err err = export_out_end(x->out, &sums, why, sizeof why);
     if (err != SG_OK) {
-        return cli_fail(c, cli_exit_of(err), "%s", why);
+        return cli_fail_as(c, err, "%s", why);
     }
     for (size_t i = 0; status == CLI_DONE && i < count; i++) {
         status = tell(x, &ranges[i], &sums);

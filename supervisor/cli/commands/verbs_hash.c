@@ -273,8 +273,8 @@ static enum cli_exit show_comparison(const struct comparison *m, json_t *rows)
     if (m->failure.err == SG_OK) {
         return show_replicas(m, rows);
     }
-    return cli_fail(m->cli, cli_exit_of(m->failure.err), "%s: %s", aba_text(m->shard, aba),
-                    span_cstr(m->failure.text, text, sizeof text));
+    return cli_fail_as(m->cli, m->failure.err, "%s: %s", aba_text(m->shard, aba),
+                       span_cstr(m->failure.text, text, sizeof text));
 }
 
 static enum cli_exit hash_online(struct cli *c, const struct aba *shards, size_t count, json_t *rows)

@@ -60,7 +60,7 @@ enum cli_exit run_drill_restore(struct cli *c)
         enum sg_err err = refound_rehearse(c->args.words[1], keys, shard, &r, why, sizeof why);
         uint64_t took_ms = monitor_now_ms() - begun_ms;
         cli_begin_time(c);
-        status = err != SG_OK ? cli_fail(c, cli_exit_of(err), "%s", why)
+        status = err != SG_OK ? cli_fail_as(c, err, "%s", why)
                               : tell(c, shard, &r, took_ms,
                                      (uint64_t)json_integer_value(json_object_get(live, "commit_index")));
     }

@@ -39,26 +39,6 @@ static enum cli_exit failed(const struct cli *c, enum sg_err err, const char *wh
                     "%s", why);
 }
 
-/* *keys: NULL without --key-file; to be freed. */
-enum cli_exit cli_take_key(const struct cli *c, struct keyring **keys)
-{
-    const char *path = c->args.option[OPTION_KEY_FILE];
-    uint8_t secret[KEY_SIZE];
-    char why[ARCHIVE_WHY_SIZE];
-    *keys = NULL;
-    if (path == NULL) {
-        return CLI_DONE;
-    }
-    enum sg_err err = key_file_read(path, secret, why, sizeof why);
-    if (err != SG_OK) {
-        return failed(c, err, why);
-    }
-    *keys = keyring_new();
-    keyring_add(*keys, KEY_OUTER, secret);
-    keyring_wipe(secret, sizeof secret);
-    return CLI_DONE;
-}
-
 /* --- A data directory -------------------------------------------------------------------------- */
 
 struct directory {

@@ -84,8 +84,8 @@ static enum cli_exit feed_node(struct restoring *r, const char *name, unsigned *
     for (json_int_t given = -1; status == CLI_DONE && wants > given;) {
         given = wants;
         enum sg_err err = feed_piece(r->feed, (uint64_t)given, args + 1, why, sizeof why);
-        status = err == SG_OK ? ask_node(r, args, 1 + FEED_PIECE_ARGS, &wants)
-                              : cli_fail(r->c, cli_exit_of(err), "%s", why);
+        status =
+            err == SG_OK ? ask_node(r, args, 1 + FEED_PIECE_ARGS, &wants) : cli_fail_as(r->c, err, "%s", why);
         if (status == CLI_DONE && r->is_taken) {
             *begins += given == 0;
             r->moved_ms = monitor_now_ms();

@@ -464,3 +464,21 @@ void table_record(const json_t *object, bool omits_empty, struct bytes *out)
     r.out = out;
     record_walk(&r, "", object);
 }
+
+size_t shards_place(const json_t *rows, const char *aba)
+{
+    size_t low = 0;
+    size_t high = json_array_size(rows);
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+        const char *there =
+            json_string_value(json_object_get(json_array_get(rows, middle), "routing_number"));
+        if (strcmp(there == NULL ? "" : there, aba) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}

@@ -57,6 +57,9 @@ void table_csv(const struct column *columns, size_t count, const json_t *rows, b
 /* One value. null, nothing and an empty text are "-". */
 void table_cell(const json_t *value, enum cell_kind kind, struct bytes *out);
 
+/* Among ascending rows of shards: the place of this one's row, or of the first behind it. */
+size_t shards_place(const json_t *rows, const char *aba);
+
 /* s with everything but printable ASCII replaced by '?'. */
 void table_clean(struct span s, struct bytes *out);
 /* The same as a JSON text (a new reference). */
