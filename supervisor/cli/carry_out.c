@@ -258,40 +258,20 @@ static enum cli_exit wait_in_force(struct cli *c, const json_t *done, json_int_t
 
 /* --- apply ---------------------------------------------------------------------------------- */
 
-/* Does this change lead to places that were not there before? */
-static bool is_elsewhere(const json_t *line, const json_t *within)
-{
-    const char *text = json_string_value(line);
-    size_t i;
-    json_t *key;
-
-    if (text == NULL || strncmp(text + 1, " endpoint ", strlen(" endpoint ")) != 0) {
-        return false;
-    }
-    json_array_foreach(within, i, key)
-    {
-        const char *at = json_string_value(key);
-        if (at != NULL && (strstr(at, "_dir: ") != NULL || strstr(at, "host: ") != NULL)) {
-            return true;
-        }
-    }
-    return text[0] == '+';
-}
-
 /* No node has looked whether the directories are there: an endpoint is at a bank, which may take its time. */
 static void say_untried(const json_t *done)
 {
-    const json_t *differences = json_object_get(done, "differences");
     const char *first = "";
     size_t count = 0;
     size_t i;
-    json_t *line;
+    json_t *object;
     struct bytes out = BYTES_NONE;
 
-    json_array_foreach(json_object_get(done, "changes"), i, line)
+    json_array_foreach(json_object_get(done, "objects"), i, object)
     {
-        if (is_elsewhere(line, json_array_get(differences, i))) {
-            first = count == 0 ? json_string_value(line) + strlen("+ endpoint ") : first;
+        const char *name = json_string_value(json_object_get(object, "name"));
+        if (name != NULL && json_is_true(json_object_get(object, "new_location"))) {
+            first = count == 0 ? name : first;
             count++;
         }
     }

@@ -114,7 +114,7 @@ def the_hands_work(c):
     same((drill["node"], drill["lost"]), (before.name, 0), f"a drill: {drill}")
     check(200 < drill["recovery_ms"] < 8000 and drill["asked"] > 10, f"a drill: {drill}")
     print(f"        a leader that dies is missed for {drill['recovery_ms']} ms")
-    same(len(c.ask("drill", "history", A)["events"]), 2, "its history")
+    same([e["fields"]["drill"] for e in c.ask("drill", "history", A)["events"]], ["leader-kill"] * 2, "its history")
 
     # One that is like it may not be killed, and leaves the bank's files to it.
     os.makedirs(c.dir + "/bank/outbox", exist_ok=True)

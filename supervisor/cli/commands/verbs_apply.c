@@ -50,6 +50,15 @@ static const json_t *nodes_now(struct cli *c, json_t **list)
     return json_object_get(*list, "nodes");
 }
 
+/* Return the name of one of a plan's "objects" if it is of this kind, else NULL. */
+static const char *name_if(const json_t *object, enum catalog_kind kind)
+{
+    const char *its = json_string_value(json_object_get(object, "object_kind"));
+    return its != NULL && strcmp(its, catalog_kind_name(kind)) == 0
+               ? json_string_value(json_object_get(object, "name"))
+               : NULL;
+}
+
 /* Only directories: a probe of a bank's server is a login there, which a dry run should not make. */
 static void try_directories(struct cli *c, struct cluster_settings *wanted, const json_t *plan,
                             json_t *warnings)
@@ -57,15 +66,15 @@ static void try_directories(struct cli *c, struct cluster_settings *wanted, cons
     json_t *list = NULL;
     size_t tried = 0;
     size_t i;
-    json_t *line;
+    json_t *object;
 
-    json_array_foreach(json_object_get(plan, "changes"), i, line)
+    json_array_foreach(json_object_get(plan, "objects"), i, object)
     {
-        const char *text = json_string_value(line);
-        bool is_endpoint = text != NULL && strncmp(text + 1, " endpoint ", strlen(" endpoint ")) == 0;
-        for (size_t k = 0; is_endpoint && k < wanted->endpoints_count && tried < DIRECTORIES_TRIED_MAX; k++) {
+        const char *name = name_if(object, CATALOG_ENDPOINT);
+        for (size_t k = 0; name != NULL && k < wanted->endpoints_count && tried < DIRECTORIES_TRIED_MAX;
+             k++) {
             struct endpoint_settings *e = &wanted->endpoints[k];
-            if (e->kind == ENDPOINT_DIRECTORY && span_is(e->name, text + 1 + strlen(" endpoint "))) {
+            if (e->kind == ENDPOINT_DIRECTORY && span_is(e->name, name)) {
                 try_directory(c, nodes_now(c, &list), e, warnings);
                 tried++;
             }
@@ -81,17 +90,16 @@ static void count_pending(struct cli *c, const json_t *plan, json_t *warnings)
 {
     size_t told = 0;
     size_t i;
-    json_t *line;
+    json_t *object;
 
-    json_array_foreach(json_object_get(plan, "changes"), i, line)
+    json_array_foreach(json_object_get(plan, "objects"), i, object)
     {
         struct request r = {.kind = REQUEST_SHARDS_SHOW};
         const char *risk = json_string_value(json_array_get(json_object_get(plan, "risks"), i));
-        const char *text = json_string_value(line);
+        const char *name = name_if(object, CATALOG_SHARD);
         struct reply reply;
-        if (text == NULL || risk == NULL || strcmp(risk, "stops") != 0 || told == PENDING_TOLD_MAX ||
-            strncmp(text, "~ shard ", strlen("~ shard ")) != 0 ||
-            aba_parse(span_str(text + strlen("~ shard ")), &r.routing_number, NULL) != SG_OK) {
+        if (name == NULL || risk == NULL || strcmp(risk, "stops") != 0 || told == PENDING_TOLD_MAX ||
+            aba_parse(span_str(name), &r.routing_number, NULL) != SG_OK) {
             continue;
         }
         json_t *shard = cli_ask(c, &r, &reply) == SG_OK ? cli_document(c, &reply) : NULL;
@@ -101,7 +109,7 @@ static void count_pending(struct cli *c, const json_t *plan, json_t *warnings)
             json_t *warning =
                 json_sprintf("shard %s: %" JSON_INTEGER_FORMAT " payments wait there now: 'shardgate "
                              "windows close %s' sends them before",
-                             text + strlen("~ shard "), count, text + strlen("~ shard "));
+                             name, count, name);
             CHECK(json_array_append_new(warnings, warning) == 0);
         }
         json_decref(shard);

@@ -21,8 +21,9 @@
 /* Which events are wanted. */
 struct wanted {
     struct aba shard;
-    const char *kind;       /* "file.hold", or "file" for all of its family; NULL: all. */
-    const char *begins;     /* How its text does; NULL: anyhow. */
+    const char *kind; /* "file.hold", or "file" for all of its family; NULL: all. */
+    const char
+        *drill; /* Only events of the drill with this name, or with "" of any drill. NULL: all events. */
     char since[SINCE_SIZE]; /* In UTC, as events have it, or the first part of that; "": always. */
     uint64_t tail;
 };
@@ -41,9 +42,11 @@ static bool is_early(const struct wanted *w, const json_t *row)
 static bool is_wanted(const struct wanted *w, const json_t *row)
 {
     const char *kind = text_of(row, "kind");
+    const char *drill = text_of(json_object_get(row, "fields"), "drill");
     size_t n = w->kind == NULL ? 0 : strlen(w->kind);
     return !is_early(w, row) &&
-           (w->begins == NULL || strncmp(text_of(row, "text"), w->begins, strlen(w->begins)) == 0) &&
+           (w->drill == NULL ||
+            (drill[0] != '\0' && (w->drill[0] == '\0' || strcmp(drill, w->drill) == 0))) &&
            (n == 0 || (strncmp(kind, w->kind, n) == 0 && (kind[n] == '\0' || kind[n] == '.')));
 }
 
@@ -507,15 +510,14 @@ enum cli_exit run_events(struct cli *c)
 
 enum cli_exit run_drill_history(struct cli *c)
 {
-    struct wanted w = {.kind = "alert", .begins = "drill: ", .tail = LIST_ROWS_MAX};
+    struct wanted w = {.kind = "alert", .drill = "", .tail = LIST_ROWS_MAX};
     uint64_t last;
     return cli_aba(c, c->args.words[0], &w.shard) ? tail(c, &w, &last) : CLI_USAGE;
 }
 
 enum cli_exit cli_last_drill(struct cli *c, struct aba shard, const char *what, char time[TIME_TEXT_SIZE])
 {
-    const struct wanted w = {
-        .shard = shard, .kind = "alert", .begins = arena_printf(&c->arena, "drill: %s", what), .tail = 1};
+    const struct wanted w = {.shard = shard, .kind = "alert", .drill = what, .tail = 1};
     json_t *found = json_array();
     uint64_t last;
     uint64_t left;

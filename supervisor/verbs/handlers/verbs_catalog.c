@@ -103,6 +103,42 @@ static json_t *risks_json(const struct catalog_plan *plan)
     return list;
 }
 
+/* Return true if the endpoint is reached at another host or directory afterwards. */
+static bool moves_endpoint(const struct catalog_change *before, const struct catalog_change *after)
+{
+    struct arena a = ARENA_INIT;
+    struct cluster_settings settings[2];
+    catalog_changed_settings(before, 1, &a, &settings[0]);
+    catalog_changed_settings(after, 1, &a, &settings[1]);
+    const struct endpoint_settings *x = settings[0].endpoints;
+    const struct endpoint_settings *y = settings[1].endpoints;
+    bool is_same = span_eq(x->drop_dir, y->drop_dir) && span_eq(x->staging_dir, y->staging_dir) &&
+                   span_eq(x->receipt_dir, y->receipt_dir) && span_eq(x->sftp.host, y->sftp.host) &&
+                   span_eq(x->sftp.proxy.host, y->sftp.proxy.host) && span_eq(x->ftp.host, y->ftp.host) &&
+                   span_eq(x->ftp.proxy.host, y->ftp.proxy.host);
+    arena_release(&a);
+    return !is_same;
+}
+
+/* What each line of "changes" says, for programs. */
+static json_t *objects_json(const struct catalog_plan *plan)
+{
+    json_t *list = json_array();
+    for (size_t i = 0; i < plan->changes_count; i++) {
+        const struct catalog_change *before = &plan->before[i];
+        const struct catalog_change *after = &plan->changes[i];
+        const char *action = before->encoded.n == 0 ? "add" : after->encoded.n == 0 ? "remove" : "change";
+        json_t *o = json_pack("{s:s,s:s,s:o}", "action", action, "object_kind",
+                              catalog_kind_name(after->kind), "name", view_text(after->name));
+        if (after->kind == CATALOG_ENDPOINT && after->encoded.n > 0) {
+            view_add(o, "new_location",
+                     json_boolean(before->encoded.n == 0 || moves_endpoint(before, after)));
+        }
+        view_append(list, o);
+    }
+    return list;
+}
+
 static json_t *plan_json(const struct call *c, bool applied, uint64_t version)
 {
     const struct catalog_plan *plan = &c->exec.plan;
@@ -112,6 +148,7 @@ static json_t *plan_json(const struct call *c, bool applied, uint64_t version)
                   "warnings", texts_json(plan->warnings, plan->warnings_count), "shards", shards_json(plan));
     if (plan->differences != NULL) {
         view_add(o, "differences", plan_differences(plan));
+        view_add(o, "objects", objects_json(plan));
     }
     if (plan->risks != NULL) {
         view_add(o, "risks", risks_json(plan));

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "supervisor/base/drill_note.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/verbs.h"
 
@@ -103,7 +104,8 @@ void verb_drill(struct call *c, struct lane_slot *s)
                   DRILL_MAX_MS);
         return;
     }
-    bytes_printf(&text, "drill: %s on %s for %llu ms%s", names[what], c->node->self->name,
+    drill_note_begin(&text);
+    bytes_printf(&text, "%s on %s for %llu ms%s", names[what], c->node->self->name,
                  (unsigned long long)c->exec.number, reason.n > 0 ? ": " : "");
     bytes_append_span(&text, reason);
     note(c, s, &text);
@@ -116,7 +118,7 @@ void verb_drill_note(struct call *c, struct lane_slot *s)
     if (!is_test_shard(c, s)) {
         return;
     }
-    bytes_printf(&text, "drill: ");
+    drill_note_begin(&text);
     bytes_append_span(&text, request_arg(&c->request, "text"));
     note(c, s, &text);
     bytes_release(&text);

@@ -23,13 +23,14 @@ static void PRINTF_LIKE(3, 4) trouble(struct shard_summary *out, const char *kin
     out->trouble_count++;
 }
 
-/* The text of the newest one ends with this. */
+/* Append the bank's error to the text of the newest trouble. */
 static void blame_bank(struct shard_summary *out, const char *why)
 {
     if (out->trouble_count <= SUMMARY_TROUBLE_MAX) {
         struct shard_trouble *t = &out->trouble[out->trouble_count - 1];
-        const char *at = strstr(t->text, why);
-        t->why_at = at != NULL && why[0] != '\0' ? (size_t)(at - t->text) : 0;
+        size_t n = strlen(t->text);
+        (void)snprintf(t->text + n, sizeof t->text - n, "%s", why);
+        t->why_at = t->text[n] != '\0' ? n : 0;
     }
 }
 
@@ -54,12 +55,12 @@ static void fill_uploads(struct shard_summary *out, const struct shard_status *s
         const struct shard_upload_status *u = &st->uploads[i];
         if (u->tries >= UPLOAD_ALERT_TRIES && u->file == 0) {
             trouble(out, "upload",
-                    "nothing%s%s goes to the bank: the probe of its endpoint failed %u times: %s",
-                    u->stream[0] != '\0' ? " of stream " : "", u->stream, u->tries, u->last_error);
+                    "nothing%s%s goes to the bank: the probe of its endpoint failed %u times: ",
+                    u->stream[0] != '\0' ? " of stream " : "", u->stream, u->tries);
             blame_bank(out, u->last_error);
         } else if (u->tries >= UPLOAD_ALERT_TRIES) {
-            trouble(out, "upload", "file %llu: step %s failed %u times: %s", (unsigned long long)u->file,
-                    u->step, u->tries, u->last_error);
+            trouble(out, "upload", "file %llu: step %s failed %u times: ", (unsigned long long)u->file,
+                    u->step, u->tries);
             blame_bank(out, u->last_error);
         }
     }

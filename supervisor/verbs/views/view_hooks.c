@@ -1,6 +1,7 @@
 /* Programs of others as JSON: what they are sent, and how far they are. */
 #include "proto/traceparent.h"
 #include "shard/state/rows/event.h"
+#include "supervisor/base/drill_note.h"
 #include "supervisor/verbs/views/view_parts.h"
 
 static void add_refs(json_t *o, const struct event_refs *refs)
@@ -41,6 +42,10 @@ json_t *view_event(const struct event_row *e, const struct event_refs *refs)
             view_add(fields, span_cstr(f->name, name, sizeof name),
                      f->text.n > 0 ? view_text(f->text) : view_number(f->number));
         }
+    }
+    struct span drill = span_is(e->kind, "alert") ? drill_note_name(span_bytes(&text)) : SPAN_NONE;
+    if (drill.n > 0) {
+        view_add(fields, "drill", view_text(drill));
     }
     view_add(o, "fields", fields);
     add_refs(o, refs);

@@ -500,9 +500,12 @@ static void apply_shows_the_difference_first(void **state)
     const char *const dry[] = {"apply", "-f", f->path, "--dry-run", NULL};
     const char *const wet[] = {"apply", "-f", f->path, "--no-wait", NULL};
     cli_run_input(f, "originators:\n  acme: {company_name: ACME, company_id: \"1234567890\"}\n");
-    f->json[REQUEST_APPLY] = "{\"v\":1,\"applied\":true,\"changes\":[\"+ originator acme\",\"~ endpoint b\"],"
-                             "\"differences\":[[],[\"- drop_dir: x\",\"+ drop_dir: y\"]],"
-                             "\"warnings\":[\"what waits stays behind\"]}";
+    f->json[REQUEST_APPLY] =
+        "{\"v\":1,\"applied\":true,\"changes\":[\"+ originator acme\",\"~ endpoint b\"],"
+        "\"differences\":[[],[\"- drop_dir: x\",\"+ drop_dir: y\"]],"
+        "\"objects\":[{\"action\":\"add\",\"object_kind\":\"originator\",\"name\":\"acme\"},"
+        "{\"action\":\"change\",\"object_kind\":\"endpoint\",\"name\":\"b\",\"new_location\":true}],"
+        "\"warnings\":[\"what waits stays behind\"]}";
     assert_int_equal(cli_run(f, dry), CLI_DONE);
     assert_prints(f, "+ originator acme\n");
     assert_non_null(strstr(f->errors, "warning: what waits stays behind"));

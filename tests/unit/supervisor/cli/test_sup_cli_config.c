@@ -65,6 +65,9 @@ static void a_dry_run_sorts_by_danger(void **state)
     f->json[REQUEST_APPLY] =
         "{\"applied\":false,\"version\":9,\"changes\":[\"+ calendar fed\",\"~ endpoint bank\",\"~ shard "
         "231380104\"],"
+        "\"objects\":[{\"action\":\"add\",\"object_kind\":\"calendar\",\"name\":\"fed\"},"
+        "{\"action\":\"change\",\"object_kind\":\"endpoint\",\"name\":\"bank\",\"new_location\":true},"
+        "{\"action\":\"change\",\"object_kind\":\"shard\",\"name\":\"231380104\"}],"
         "\"risks\":[\"adds\",\"money\",\"stops\"],\"differences\":[[],[\"- drop_dir: a\"],[\"+ retired: "
         "true\"]],"
         "\"warnings\":[\"mind the gap\"],\"shards\":[],\"unnamed\":{\"count\":7,\"first\":[\"endpoint b\"]}}";
