@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "proto/command_wire.h"
+#include "proto/transfer_field.h"
 #include "proto/transfer_wire.h"
 #include "client.pb-c.h"
 
@@ -21,12 +22,6 @@ const char *request_kind_name(enum request_kind kind)
 uint32_t request_kind_level(enum request_kind kind)
 {
     return kind > REQUEST_HASH ? 2 : LEVEL_MIN; /* Numbers are given once, in order. */
-}
-
-bool reason_begins(struct span reason, const char *with)
-{
-    size_t n = strlen(with);
-    return reason.n > n && memcmp(reason.p, with, n) == 0;
 }
 
 const char *outcome_name(enum outcome outcome)
@@ -76,6 +71,7 @@ bool request_flag(const struct request *r, const char *name)
 
 #define FIELD_ARGUMENTS 5
 #define FIELD_TRANSFERS 6
+#define FIELD_DRY_RUN 7
 
 #define ARGUMENT_AT(member) offsetof(struct request_arg, member)
 static const struct wire_field argument_fields[] = {
@@ -98,6 +94,8 @@ static const struct wire_field request_fields[] = {
      REQUEST_AT(args_count)},
     {FIELD_TRANSFERS, WIRE_MANY, REQUEST_AT(transfers), 0, REQUEST_TRANSFERS_MAX, &transfer_message,
      REQUEST_AT(transfers_count)},
+    {FIELD_DRY_RUN, WIRE_MANY, REQUEST_AT(dry_run), 0, REQUEST_TRANSFERS_MAX, &transfer_message,
+     REQUEST_AT(dry_run_count)},
 };
 static const struct wire_message request_message = {
     &shardgate__v1__request__descriptor, WIRE_TABLE(request_fields), .size = sizeof(struct request),
@@ -106,7 +104,7 @@ static const struct wire_message request_message = {
 
 void request_encode(const struct request *r, struct bytes *out)
 {
-    CHECK_IMPLIES(r->transfers_count > 0, r->kind == REQUEST_SUBMIT);
+    CHECK_IMPLIES(r->transfers_count + r->dry_run_count > 0, r->kind == REQUEST_SUBMIT);
     wire_encode(&request_message, r, out);
 }
 
@@ -145,9 +143,16 @@ enum sg_err request_decode(struct span data, struct arena *a, struct request *ou
     }
     if (wire_decode(&request_message, data, WIRE_KNOWN, a, out, &fault) != SG_OK) {
         *why = request_fault(&fault);
-        return fault.number == FIELD_TRANSFERS && fault.fault == WIRE_FAULT_COUNT ? SG_TOOBIG : SG_INVALID;
+        return (fault.number == FIELD_TRANSFERS || fault.number == FIELD_DRY_RUN) &&
+                       fault.fault == WIRE_FAULT_COUNT
+                   ? SG_TOOBIG
+                   : SG_INVALID;
     }
-    if (out->transfers_count > 0 && out->kind != REQUEST_SUBMIT) {
+    if (out->transfers_count > 0 && out->dry_run_count > 0) {
+        *why = "the request is both a submission and a dry run";
+        return SG_INVALID;
+    }
+    if (out->transfers_count + out->dry_run_count > 0 && out->kind != REQUEST_SUBMIT) {
         *why = "the request carries transfers but does not submit them";
         return SG_INVALID;
     }
@@ -171,6 +176,10 @@ static const struct wire_field result_fields[] = {
     {11, WIRE_BOOL, RESULT_AT(held), 0, 1},
     {14, WIRE_SPAN, RESULT_AT(stream), 0, SIZE_MAX},
     {15, WIRE_BOOL, RESULT_AT(refused), 0, 1},
+    {16, WIRE_ENUM, RESULT_AT(code), 0, UINT8_MAX},
+    {17, WIRE_ENUM, RESULT_AT(field), 0, UINT8_MAX},
+    {18, WIRE_SPAN, RESULT_AT(more_errors), 0, SIZE_MAX},
+    {19, WIRE_SPAN, RESULT_AT(prenote), 0, SIZE_MAX},
 };
 const struct wire_message submit_result_message = {
     &shardgate__v1__submit_result__descriptor,
@@ -178,6 +187,16 @@ const struct wire_message submit_result_message = {
     .size = sizeof(struct submit_result),
     .is_input = true,
 };
+
+void submit_result_reject(struct submit_result *out, const struct rejection *r, struct arena *a)
+{
+    CHECK(r->code != REJECT_NONE);
+    out->outcome = OUTCOME_REJECTED;
+    out->code = r->code;
+    out->field = r->field;
+    out->reason = arena_dup(a, span_str(r->text));
+    out->more_errors = arena_dup(a, rejection_more(r));
+}
 
 #define REPLY_AT(member) offsetof(struct reply, member)
 static const struct wire_field reply_fields[] = {
@@ -200,9 +219,54 @@ void reply_encode(const struct reply *r, struct bytes *out)
     wire_encode(&reply_message, r, out);
 }
 
+/* --- Replies of nodes before 0.3.0: the only code that may search a message --- */
+
+static bool has_at(struct span text, size_t at, const char *part)
+{
+    size_t n = strlen(part);
+    return text.n - at >= n && memcmp(text.p + at, part, n) == 0;
+}
+
+/* Their reasons begin with the name of the field, if there is one. */
+static void classify_reason(struct submit_result *r)
+{
+    size_t n = 0;
+    while (n < r->reason.n && strchr(" :,", r->reason.p[n]) == NULL) {
+        n++;
+    }
+    const struct transfer_field_info *f = transfer_field_find(span_of(r->reason.p, n));
+    r->field = f == NULL ? FIELD_NONE : f->field;
+    r->code = has_at(r->reason, 0, REASON_TOO_OLD)   ? REJECT_TOO_OLD
+              : has_at(r->reason, 0, REASON_ID_USED) ? REJECT_ID_USED
+                                                     : REJECT_RULE;
+}
+
+static struct span without_denial(struct span text)
+{
+    size_t at = 0;
+    while (at < text.n && !has_at(text, at, "nothing was done")) {
+        at++;
+    }
+    while (at < text.n && at > 0 && strchr(" ;:,", text.p[at - 1]) != NULL) {
+        at--;
+    }
+    return span_of(text.p, at);
+}
+
 /* Fields of a later version are passed over: an answer is better than none. */
 enum sg_err reply_decode(struct span data, struct arena *a, struct reply *out)
 {
-    return data.n > REPLY_SIZE_MAX_BYTES ? SG_INVALID
-                                         : wire_decode(&reply_message, data, WIRE_LENIENT, a, out, NULL);
+    if (data.n > REPLY_SIZE_MAX_BYTES) {
+        return SG_INVALID;
+    }
+    enum sg_err err = wire_decode(&reply_message, data, WIRE_LENIENT, a, out, NULL);
+    for (size_t i = 0; err == SG_OK && i < out->results_count; i++) {
+        if (out->results[i].outcome == OUTCOME_REJECTED && out->results[i].code == REJECT_NONE) {
+            classify_reason(&out->results[i]);
+        }
+    }
+    if (err == SG_OK && out->err != SG_OK) {
+        out->text = without_denial(out->text);
+    }
+    return err;
 }

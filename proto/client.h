@@ -9,7 +9,7 @@
 
 #include "proto/base/err.h"
 #include "proto/base/limits.h"
-#include "proto/transfer.h"
+#include "proto/rejection.h"
 
 #define CLIENT_VERSION 1
 
@@ -165,6 +165,10 @@ struct request {
     size_t args_count;
     struct transfer *transfers; /* REQUEST_SUBMIT. */
     size_t transfers_count;
+    /* REQUEST_SUBMIT, in place of transfers: check these and submit nothing. They have a field of their own, so that a node
+     * that knows no dry runs refuses the request and could find nothing to submit in it. */
+    struct transfer *dry_run;
+    size_t dry_run_count;
 };
 
 /* What has become of a transfer that comes again, when that is not what its sender
@@ -175,13 +179,10 @@ const char *submit_state_name(enum submit_state state); /* "", "cancelled", "aba
 enum outcome { OUTCOME_NONE, OUTCOME_ACCEPTED, OUTCOME_FOLDED, OUTCOME_REJECTED, OUTCOMES };
 const char *outcome_name(enum outcome outcome); /* "accepted" ... */
 
-/* How the reason begins of one that has the id of another: programs tell it from other refusals by that. */
-#define REASON_AFTER_PRENOTE \
-    "it waits for the days of prenote " /* Of one that is accepted; the id follows. */
+/* How the reasons with the codes REJECT_ID_USED and REJECT_TOO_OLD begin. 0.2.0 clients and users of the C library have
+ * no code and read these, so they must not change. */
 #define REASON_ID_USED "id used "
-/* The same of an id whose payment was accepted, and removed after its retention. It must not get another id. */
 #define REASON_TOO_OLD "too old: "
-bool reason_begins(struct span reason, const char *with);
 
 struct submit_result {
     struct span id;
@@ -199,7 +200,16 @@ struct submit_result {
     bool held;          /* Accepted or folded: it goes into no file before somebody lets it go. */
     struct span stream; /* The same: with which of the shard's streams it goes; empty: it has none. */
     bool refused; /* SUBMIT_STATE_CANCELLED by who decided about it, and about nothing else of its file. */
+    /* OUTCOME_REJECTED. A later version may send numbers that this one does not know. */
+    enum reject_code code;
+    enum transfer_field field; /* That reason is about. */
+    struct span more_errors;   /* After reason, for rejection_next(). */
+    /* OUTCOME_ACCEPTED, from apply to the leader only: the id of a prenote that the payment waits for without naming it. */
+    struct span prenote;
 };
+
+/* Make out a rejection for the errors in r. Its texts are copied to the arena. */
+void submit_result_reject(struct submit_result *out, const struct rejection *r, struct arena *a);
 
 struct reply {
     enum sg_err err;
@@ -229,6 +239,8 @@ void request_encode(const struct request *r, struct bytes *out);
 /* SG_INVALID, SG_TOOBIG; why says what. Transfers are decoded but not judged. */
 MUST_USE enum sg_err request_decode(struct span data, struct arena *a, struct request *out, const char **why);
 void reply_encode(const struct reply *r, struct bytes *out);
+/* The reply of a node before 0.3.0 is brought into today's form: its rejections get a code and a field, and its error text
+ * loses the claim that nothing was done, which only the client can make for a whole call. */
 MUST_USE enum sg_err reply_decode(struct span data, struct arena *a, struct reply *out);
 
 #endif

@@ -69,10 +69,6 @@ struct transfer {
  * one clear sentence naming the key, the value where harmless, and the rule. */
 MUST_USE enum sg_err transfer_check(uint32_t level, const struct transfer *t, char *why, size_t why_size);
 
-/* The same of one as somebody asks for it, who has no log at hand. One with an
- * original (transfer_original()) leaves most of its fields to that, so what can be judged of it is less. */
-MUST_USE enum sg_err transfer_check_asked(const struct transfer *t, char *why, size_t why_size);
-
 /* It answers what became of a payment, and has a few days for that: rules about new payments are not for it. */
 static inline bool transfer_is_answer(const struct transfer *t)
 {
@@ -88,14 +84,17 @@ static inline struct span transfer_original(const struct transfer *t)
                                : t->after_prenote;
 }
 
-/* The key that names it. */
-static inline const char *transfer_original_key(const struct transfer *t)
+/* Return the field that names the original. */
+static inline enum transfer_field transfer_original_field(const struct transfer *t)
 {
-    return t->reverses.n > 0   ? "reverses"
-           : t->retries.n > 0  ? "retries"
-           : t->corrects.n > 0 ? "corrects"
-                               : "after_prenote";
+    return t->reverses.n > 0   ? FIELD_REVERSES
+           : t->retries.n > 0  ? FIELD_RETRIES
+           : t->corrects.n > 0 ? FIELD_CORRECTS
+                               : FIELD_AFTER_PRENOTE;
 }
+
+/* Return the JSON key of that field. */
+const char *transfer_original_key(const struct transfer *t);
 
 /* No prenote, and no money moves: only its addenda are meant. */
 static inline bool transfer_is_zero_dollar(const struct transfer *t)

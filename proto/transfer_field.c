@@ -55,6 +55,11 @@ const char *transfer_field_name(enum transfer_field field)
     return NULL;
 }
 
+const char *transfer_original_key(const struct transfer *t)
+{
+    return transfer_field_name(transfer_original_field(t));
+}
+
 static const char *const side_names[SIDES] = {"", "credit", "debit"};
 static const char *const account_type_names[ACCOUNT_TYPES] = {"", "checking", "savings", "ledger", "loan"};
 

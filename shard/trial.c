@@ -213,21 +213,20 @@ enum sg_err trial_submit(struct trial *t, const struct transfer *transfer, char 
     copy.hold = false;
     struct command c = {.kind = COMMAND_SUBMIT, .submit = {.transfers = &copy, .transfers_count = 1}};
     uint8_t print[RECEIVER_SIZE];
+    struct rejection rejection;
     if (transfer_original(transfer).n > 0) {
         (void)snprintf(why, why_size, "%s: only a cluster has the transfer that is meant",
                        transfer_original_key(transfer));
         return SG_INVALID;
     }
-    enum sg_err err = transfer_check(LEVEL_MAX, transfer, why, why_size);
-    err = err == SG_OK ? ach_validate(&t->settings, transfer, why, why_size) : err;
-    if (err == SG_OK) {
-        err = ach_admit(&t->settings, transfer, zone_local(t->zone, t->at_ms).day, why, why_size);
+    if (!transfer_admit(&t->settings, transfer, zone_local(t->zone, t->at_ms).day, &rejection)) {
+        return rejection_why(&rejection, why, why_size);
     }
-    if (err == SG_OK && shard_knows_receivers(&t->settings.shard)) { /* For prenote_wait. */
+    if (shard_knows_receivers(&t->settings.shard)) { /* For prenote_wait. */
         receiver_print(transfer, NULL, 0, print);
         c.submit.receivers = span_of(print, sizeof print);
     }
-    return err == SG_OK ? apply(t, &c, why, why_size) : err;
+    return apply(t, &c, why, why_size);
 }
 
 struct last_file {

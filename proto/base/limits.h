@@ -268,7 +268,7 @@
 #define UI_SESSIONS_MAX 256                /* Of a node; one more ends that which was idle longest. */
 #define UI_SESSION_IDLE_MS (15ll * 60000)  /* Without a page that a person asked for, */
 #define UI_SESSION_MAX_MS (12ll * 3600000) /* and at all: then the token is typed again. */
-#define REFUSAL_CAUSES_MAX 24              /* That refused payments are counted by. */
+#define REFUSAL_CAUSES_MAX 64              /* That refused payments are counted by. */
 #define METRICS_SHARDS 100                 /* Routing numbers that have figures of their own, when not set. */
 #define METRICS_SHARDS_MAX GROUPS_MAX
 #define METRICS_LAG_ENTRIES 10000 /* A replica that lacks more lags; docs/alerts/alerts.yaml has the same. */
@@ -321,6 +321,11 @@
 #define TWINS_MAX 65536       /* Transfers of a day that one shard's leader knows again. */
 
 /* --- Transfers (docs/ach.md) ---------------------------------------------- */
+#define REJECTION_TEXT_SIZE 256      /* Of the message of one error in a payment. */
+#define REJECTION_MORE_SIZE_MAX 2048 /* Of a payment's errors after the first one. */
+#define REJECTION_MORE_TOTAL_BYTES \
+    (512u << 10)                     /* Of those in one reply, so that it fits REPLY_SIZE_MAX_BYTES. */
+#define REJECTION_UNKNOWN_KEYS_MAX 4 /* Reported for one payment: each costs a search for a similar key. */
 #define TRANSFER_ID_SIZE_MAX 64
 #define TRANSFER_METADATA_SIZE_MAX 1024
 #define TRANSFER_ADDENDA_MAX 9999     /* Their numbers have four digits; */

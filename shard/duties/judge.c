@@ -5,7 +5,6 @@
 #include "proto/transfer_wire.h"
 #include "shard/ach/rules/admit.h"
 #include "shard/ach/import/intake.h"
-#include "shard/ach/rules/validate.h"
 #include "shard/duties/note.h"
 #include "shard/duties/reversal.h"
 
@@ -64,37 +63,32 @@ static bool may_have_answer(struct submitter *q, const struct transfer *t)
     return !is_new(q, t->id);
 }
 
+/* Return the day that limits how far ahead t may be dated, or DAY_NONE. Nobody is refused by a wrong clock. A NACHA file is
+ * taken as a whole, and was checked by the day on which it was made. */
+static struct day today_for(const struct duty_env *e, const struct transfer *t)
+{
+    const struct duty_settings *d = e->settings;
+    const char *wrong;
+    bool asks_today = d->s.shard.max_ahead_days > 0 && d->zone != NULL && !ach_intake_is_payment(t->id) &&
+                      duty_clock_serves(e, &wrong);
+    return asks_today ? zone_local(d->zone, duty_now_ms(e)).day : DAY_NONE;
+}
+
 bool judge_refuses(struct submitter *q, struct transfer *t, struct arena *texts, struct submit_result *out)
 {
-    char why[256] = "cipher: what is encrypted is so by the nodes alone";
-    enum sg_err err = t->cipher.n == 0 ? SG_OK : SG_INVALID;
-    if (err == SG_OK) {
-        err = reversal_complete(q->env, t, texts, why, sizeof why);
+    struct rejection r;
+    rejection_init(&r);
+    if (t->cipher.n > 0) {
+        rejection_add(&r, FIELD_CIPHER, "cipher: what is encrypted is so by the nodes alone");
+    } else if (reversal_complete(q->env, t, texts, &r) == SG_OK &&
+               (transfer_admit(&q->env->settings->s, t, today_for(q->env, t), &r) ||
+                !rejection_has(&r, FIELD_RDFI))) {
+        note_participant(q, t, texts, out, &r);
     }
-    if (err == SG_OK) {
-        err = transfer_check(q->env->level, t, why, sizeof why);
-    }
-    if (err == SG_OK) {
-        err = ach_validate(&q->env->settings->s, t, why, sizeof why);
-    }
-    if (err == SG_OK) {
-        const struct duty_settings *d = q->env->settings;
-        const char *wrong; /* By a wrong clock nobody is refused. */
-        /* A NACHA file is taken as a whole, and who judged it went by the day on which it was made. */
-        bool asks_today = d->s.shard.max_ahead_days > 0 && d->zone != NULL && !ach_intake_is_payment(t->id) &&
-                          duty_clock_serves(q->env, &wrong);
-        struct day today = asks_today ? zone_local(d->zone, duty_now_ms(q->env)).day : DAY_NONE;
-        err = ach_admit(&d->s, t, today, why, sizeof why);
-    }
-    if (err == SG_OK) {
-        err = note_participant(q, t, texts, out, why, sizeof why);
-    }
-    if (err == SG_OK || may_have_answer(q, t)) {
+    if (r.code == REJECT_NONE || may_have_answer(q, t)) {
         return false;
     }
-    out->id = t->id;
-    out->shard = q->env->routing_number;
-    out->outcome = OUTCOME_REJECTED;
-    out->reason = arena_dup(texts, span_str(why));
+    *out = (struct submit_result){.id = t->id, .shard = q->env->routing_number};
+    submit_result_reject(out, &r, texts);
     return true;
 }

@@ -101,9 +101,8 @@ unsigned note_outlook(struct submitter *q, const struct transfer *t, struct aren
 void note_behind_prenote(struct submitter *q, const struct transfer *t, struct arena *a,
                          struct submit_result *r)
 {
-    const size_t n = sizeof REASON_AFTER_PRENOTE - 1;
     struct transfer waiting = *t;
-    waiting.after_prenote = span_of(r->reason.p + n, r->reason.n - n);
+    waiting.after_prenote = r->prenote;
     r->window = SPAN_NONE;
     r->closes_ms = 0;
     r->effective_day = 0;
@@ -112,14 +111,14 @@ void note_behind_prenote(struct submitter *q, const struct transfer *t, struct a
     }
 }
 
-enum sg_err note_participant(const struct submitter *q, const struct transfer *t, struct arena *a,
-                             struct submit_result *r, char *why, size_t why_size)
+void note_participant(const struct submitter *q, const struct transfer *t, struct arena *a,
+                      struct submit_result *r, struct rejection *out)
 {
     const struct duty_env *e = q->env;
     const struct rdfi_settings *s = &e->settings->s.rdfi;
     char now[ABA_TEXT_SIZE];
     if (s->file.n == 0 || e->participant == NULL) {
-        return SG_OK;
+        return;
     }
     struct participant p = e->participant(e->names_impl, s->file, t->rdfi);
     if (p.state == PARTICIPANT_MOVED) {
@@ -130,16 +129,15 @@ enum sg_err note_participant(const struct submitter *q, const struct transfer *t
                                   aba_text(p.now, now)));
     }
     if (p.state != PARTICIPANT_ABSENT) {
-        return SG_OK;
+        return;
     }
     static const char absent[] = "rdfi: the Federal Reserve's directory of ACH participants does not have it";
     /* A NACHA file is taken as a whole, and who judged it has not seen this directory. */
     if (s->unknown == RDFI_REFUSE && !transfer_is_answer(t) && !ach_intake_is_payment(t->id)) {
-        (void)snprintf(why, why_size, "%s (rdfi_directory)", absent);
-        return SG_INVALID;
+        rejection_add(out, FIELD_RDFI, "%s (rdfi_directory)", absent);
+    } else {
+        r->note = span_str(absent);
     }
-    r->note = span_str(absent);
-    return SG_OK;
 }
 
 /* Why not all that is pending can go out today, whoever sent it; "": it can, or the rows can't tell. */
@@ -179,7 +177,8 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
     if (r->outcome == OUTCOME_REJECTED) {
         return SPAN_NONE;
     }
-    if (r->outcome == OUTCOME_ACCEPTED && d != NULL && d->zone != NULL) {
+    /* A payment of a dry run has no index, and must not be remembered. */
+    if (r->outcome == OUTCOME_ACCEPTED && r->index != 0 && d != NULL && d->zone != NULL) {
         struct day today = zone_local(d->zone, duty_now_ms(q->env)).day;
         earlier = twins_meet(&q->twins, today, twin_hash, r->index);
     }

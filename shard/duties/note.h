@@ -16,15 +16,15 @@ enum note {
  * has a day of its own. Answers bits of enum note. */
 unsigned note_outlook(struct submitter *q, const struct transfer *t, struct arena *a,
                       struct submit_result *r);
-/* The same anew, when the answer says that t waits for a prenote that it has not named. Without a window where the rows do not
+/* The same anew, when r->prenote says that t waits for a prenote that it has not named. Without a window where the rows do not
  * show that prenote yet. */
 void note_behind_prenote(struct submitter *q, const struct transfer *t, struct arena *a,
                          struct submit_result *r);
 /* What the Federal Reserve's directory says of t's bank, if the settings ask it: r->note has what its sender should
- * know. SG_INVALID: it is refused; why is a sentence. What takes a payment back goes where that went, and one of a
+ * know. If it is refused, an error is added to out. What takes a payment back goes where that went, and one of a
  * NACHA file goes with the others. */
-MUST_USE enum sg_err note_participant(const struct submitter *q, const struct transfer *t, struct arena *a,
-                                      struct submit_result *r, char *why, size_t why_size);
+void note_participant(const struct submitter *q, const struct transfer *t, struct arena *a,
+                      struct submit_result *r, struct rejection *out);
 /* Why not all that is pending can go out today, whoever sent it; "": it can, or the rows can't tell. */
 const char *note_crowd(const struct submitter *q);
 /* The sentence, in the arena; empty: there is nothing to say. twin: twins_hash() of the transfer. r->note: what

@@ -1,12 +1,10 @@
 #include "shard/duties/reversal.h"
 
-#include <stdio.h>
-
 #include "shard/ach/rules/stream.h"
 #include "shard/ach/calendar/window.h"
+#include "shard/state/transfers/reversal.h"
 
-enum sg_err reversal_complete(struct duty_env *e, struct transfer *t, struct arena *a, char *why,
-                              size_t why_size)
+enum sg_err reversal_complete(struct duty_env *e, struct transfer *t, struct arena *a, struct rejection *out)
 {
     struct duty_read r;
     if (transfer_original(t).n == 0 || e->level < LEVEL_REVERSAL) {
@@ -15,13 +13,14 @@ enum sg_err reversal_complete(struct duty_env *e, struct transfer *t, struct are
     enum sg_err err = duty_read_begin(&r, e->kv, e->routing_number.n);
     if (err == SG_OK) {
         r.rows.keys = e->keys;
-        err = state_reversal_fill(&r.rows, t, a, why, why_size);
+        err = reversal_fill(&r.rows, t, a, out);
         duty_judge(e, err, kv_damage());
         duty_read_end(&r);
     }
     if (err != SG_OK && err != SG_INVALID) {
-        (void)snprintf(why, why_size, "%s: this can't be read on the node that leads: submit it again",
-                       transfer_original_key(t));
+        rejection_add(out, transfer_original_field(t),
+                      "%s: this can't be read on the node that leads: submit it again",
+                      transfer_original_key(t));
     }
     return err;
 }

@@ -6,9 +6,9 @@
 #include "shard/duties/windows.h"
 
 /* A reversal names its original, which has the rest; any other transfer stays as it is. What is
- * new lies in the arena. An error: why says, for people, what is wrong with t. */
-MUST_USE enum sg_err reversal_complete(struct duty_env *e, struct transfer *t, struct arena *a, char *why,
-                                       size_t why_size);
+ * new lies in the arena. An error is added to out, too. */
+MUST_USE enum sg_err reversal_complete(struct duty_env *e, struct transfer *t, struct arena *a,
+                                       struct rejection *out);
 
 /* command.submit.leaves_day of these: of the first window that is still open for them, and has their stream; where they
  * are of several the latest. 0: the day is not known, for want of the time zone or of a clock that shows a possible year. */

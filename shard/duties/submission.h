@@ -12,6 +12,9 @@ struct shard_submit {
     size_t transfers_count;
     struct span
         trace; /* Where the request comes from (proto/traceparent.h), as valid as these; empty: not told. */
+    /* Check only: the results are those of a real submission, but nothing is proposed or stored. Payments that it would
+     * accept have the index 0. */
+    bool is_dry_run;
     /* SG_OK: results (transfers_count of them, borrowed for the call, or kept by shard_submit_keep()) are set.
      * SG_NOTLEADER, SG_BUSY, SG_UNAVAILABLE (no settings yet): nothing was taken.
      * SG_UNKNOWN: ask again with the same ids; they fold. */

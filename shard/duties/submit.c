@@ -2,6 +2,7 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
+#include "shard/duties/dry_run.h"
 #include "shard/duties/encrypt.h"
 #include "shard/duties/judge.h"
 #include "shard/duties/note.h"
@@ -13,10 +14,11 @@
 /* What stands behind shard_submit.checked: the answers and their texts. */
 struct answers {
     struct arena texts;
-    enum sg_err err;        /* The first failure; the submission ends with it. */
-    unsigned entries_count; /* Entries with a part of it that the engine took. */
-    uint64_t after_index;   /* The queue's answered_index when it came. */
-    bool is_kept;           /* By who asked: submitter_keep(). */
+    enum sg_err err;          /* The first failure; the submission ends with it. */
+    unsigned entries_count;   /* Entries with a part of it that the engine took. */
+    uint64_t after_index;     /* The queue's answered_index when it came. */
+    bool is_kept;             /* By who asked: submitter_keep(). */
+    size_t more_errors_bytes; /* Of its results so far. */
     struct submit_result results[];
 };
 
@@ -69,6 +71,15 @@ static size_t transfer_size_bytes(const struct transfer *t)
         n += t->addenda[i].n + 4;
     }
     return n;
+}
+
+/* Past the limit a result keeps only its first error. */
+static void limit_errors(struct answers *a, struct submit_result *r)
+{
+    a->more_errors_bytes += r->more_errors.n;
+    if (a->more_errors_bytes > REJECTION_MORE_TOTAL_BYTES) {
+        r->more_errors = SPAN_NONE;
+    }
 }
 
 /* --- Ending a submission -------------------------------------------------- */
@@ -140,6 +151,8 @@ static void fail(struct shard_submit *s, enum sg_err err)
 static void queue_pop(struct submitter *q)
 {
     struct shard_submit *s = q->head;
+    dry_run_close(q->dry_run);
+    q->dry_run = NULL;
     q->head = s->next;
     if (q->head == NULL) {
         q->tail = NULL;
@@ -262,6 +275,7 @@ static void entry_take(struct submitter *q, struct submit_entry *e, struct shard
         q->judged_left--;
         q->lookups_left -= transfer_original(&t).n > 0 ? 1 : 0;
         if (judge_refuses(q, &t, &answers_of(s)->texts, &s->checked[i])) {
+            limit_errors(answers_of(s), &s->checked[i]);
             s->answered_count++;
             continue;
         }
@@ -276,7 +290,7 @@ static void entry_take(struct submitter *q, struct submit_entry *e, struct shard
 
 static void entry_fill(struct submitter *q, struct submit_entry *e)
 {
-    while (q->head != NULL) {
+    while (q->head != NULL && !q->head->is_dry_run) {
         struct shard_submit *s = q->head;
         entry_take(q, e, s);
         if (s->proposed_count < s->transfers_count) {
@@ -297,6 +311,9 @@ static void part_answer(struct submit_entry *e, const struct part *p, const stru
         struct submit_result *r = &s->checked[e->places[i]];
         const struct submit_result outlook = *r;
         *r = results[i];
+        if (s->is_dry_run && dry_run_made(e->queue->dry_run, r->index)) {
+            r->index = 0;
+        }
         if (r->outcome == OUTCOME_ACCEPTED) {
             r->note = outlook.note;
         }
@@ -305,12 +322,15 @@ static void part_answer(struct submit_entry *e, const struct part *p, const stru
             r->closes_ms = outlook.closes_ms;
             r->effective_day = outlook.effective_day;
         }
-        if (r->outcome == OUTCOME_ACCEPTED && reason_begins(r->reason, REASON_AFTER_PRENOTE)) {
+        if (r->outcome == OUTCOME_ACCEPTED && r->prenote.n > 0) {
             note_behind_prenote(e->queue, &s->transfers[e->places[i]], &answers_of(s)->texts, r);
         }
         r->id = s->transfers[e->places[i]].id;
         r->shard = e->queue->env->routing_number;
         r->reason = arena_dup(&answers_of(s)->texts, results[i].reason);
+        r->more_errors = arena_dup(&answers_of(s)->texts, results[i].more_errors);
+        r->prenote = SPAN_NONE;
+        limit_errors(answers_of(s), r);
         r->stream = arena_dup(&answers_of(s)->texts, results[i].stream);
         r->note = note_text(e->queue, e->asides[i].notes, e->asides[i].twin, r, crowd, &answers_of(s)->texts);
     }
@@ -408,6 +428,7 @@ static void queue_end(struct submitter *q, enum sg_err err)
  * ours to end; with none under way there is nothing to wait for. */
 static bool entry_propose(struct submitter *q, struct submit_entry *e)
 {
+    CHECK(!e->parts[0].submit->is_dry_run);
     e->proposal = (struct proposal){
         .command = span_bytes(&e->encoded), .is_early = true, .leaves_room = true, .done = entry_done};
     enum sg_err err = q->env->propose(q->env->impl, &e->proposal);
@@ -497,6 +518,43 @@ static struct submit_entry *next_entry(struct submitter *q)
     return e;
 }
 
+/* Answer an entry of a dry run as apply would. */
+static enum sg_err entry_try(struct submitter *q, struct submit_entry *e)
+{
+    struct bytes result = BYTES_NONE;
+    enum sg_err err = entry_encode(e);
+    if (err == SG_OK && q->dry_run == NULL) {
+        err = dry_run_open(q->env, &q->dry_run);
+    }
+    if (err == SG_OK) {
+        err = dry_run_apply(q->dry_run, span_bytes(&e->encoded), &result);
+    }
+    if (err == SG_OK) {
+        err = entry_answer(e, span_bytes(&result));
+    }
+    bytes_release(&result);
+    return err == SG_OK ? SG_OK : SG_UNAVAILABLE;
+}
+
+/* Check one entry's worth of the dry run at the head of the queue. It reads rows, so they must first show all payments that
+ * were answered before it came. */
+static void dry_run_step(struct submitter *q)
+{
+    struct shard_submit *s = q->head;
+    if (q->shown_index < answers_of(s)->after_index && q->env->flush != NULL) {
+        q->awaited_index = answers_of(s)->after_index;
+        q->env->flush(q->env->impl);
+        return;
+    }
+    struct submit_entry *e = entry_new(q);
+    entry_take(q, e, s);
+    entry_end(e, e->count == 0 ? SG_OK : entry_try(q, e));
+    if (s == q->head && is_complete(s)) {
+        queue_pop(q);
+        end_soon(q, s);
+    }
+}
+
 bool submitter_take_key(struct submitter *q, uint32_t key)
 {
     if (key == q->key) {
@@ -558,7 +616,12 @@ void submitter_pump(struct submitter *q)
         if (q->stalled == NULL && !submitter_take_key(q, key)) {
             break; /* The last one under way wakes us. */
         }
-        struct submit_entry *e = next_entry(q);
+        struct submit_entry *e = NULL;
+        if (q->stalled == NULL && q->head->is_dry_run) {
+            dry_run_step(q);
+        } else {
+            e = next_entry(q);
+        }
         q->judged_left = 0; /* The next one is for another turn, also when this one is small but full. */
         if (e != NULL && !entry_propose(q, e)) {
             break;

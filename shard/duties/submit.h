@@ -7,7 +7,9 @@
  * Everything that arrives while SUBMIT_ENTRIES_MAX entries are under way goes
  * into the next one. A transfer that can be refused without the log is
  * answered here and never proposed. One submission may span several entries,
- * each filled in a turn of its own; its answers keep its order. */
+ * each filled in a turn of its own; its answers keep its order.
+ *
+ * A dry run waits in the same queue. Its entries hold nothing else, and go to a struct dry_run instead of the log. */
 #ifndef SHARD_DUTIES_SUBMIT_H
 #define SHARD_DUTIES_SUBMIT_H
 
@@ -17,6 +19,7 @@
 #include "shard/duties/twins.h"
 #include "shard/duties/windows.h"
 
+struct dry_run;
 struct submit_entry; /* One log entry that is filled or under way. */
 
 /* The newest answer to "when does it go?", and what it depends on: most payments ask the same. */
@@ -39,6 +42,7 @@ struct submitter {
     struct shard_submit *head, *tail; /* Not wholly proposed, in order of arrival. */
     size_t queue_bytes;               /* Of transfers in the queue. */
     struct submit_entry *stalled;     /* Filled, and the engine was busy. */
+    struct dry_run *dry_run;          /* Of the head of the queue, once that has begun. */
     uint32_t key;                     /* That entries are encrypted with; 0: none. */
     uint32_t rekeying;                /* With this one a REKEY is under way; 0: none is. */
     uint64_t answered_index;          /* Of the newest entry whose end is known, */

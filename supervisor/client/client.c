@@ -351,29 +351,20 @@ static void explain_no_node(struct effort *e)
     say(e, SG_UNAVAILABLE, text);
 }
 
-/* Of the last try "nothing was done" is true, and of the whole call it may not be. */
-static void cut_denial(char *text)
+/* Add what is true of the whole call to the text of its last try, which failed. A node knows only its own try. */
+static void say_also(struct effort *e, enum sg_err err, const char *text)
 {
-    char *at = strstr(text, "nothing was done");
-    while (at != NULL && at > text && strchr(" ;:,", at[-1]) != NULL) {
-        at--;
-    }
-    if (at != NULL) {
-        *at = '\0';
-    }
+    char last[TEXT_SIZE - 80]; /* The whole must fit struct shardgate_error. */
+    (void)span_cstr(e->reply->text, last, sizeof last);
+    e->reply->err = err;
+    e->reply->text = span_str(arena_printf(e->arena, "%s%s%s", last, last[0] == '\0' ? "" : "; ", text));
 }
 
-/* The last answer says that nothing was done; by an earlier try something may have been. */
+/* The last try did nothing, but an earlier one may have. */
 static void say_doubt(struct effort *e)
 {
     if (e->may_be_done && e->reply->err != SG_UNKNOWN && !FAULT_BUG("doubt-forgotten")) {
-        char last[TEXT_SIZE / 2];
-        char text[TEXT_SIZE];
-        cut_denial(span_cstr(e->reply->text, last, sizeof(last)));
-        (void)snprintf(text, sizeof(text),
-                       "%s%san earlier try got no answer: it may or may not have been done", last,
-                       last[0] == '\0' ? "" : "; ");
-        say(e, SG_UNKNOWN, text);
+        say_also(e, SG_UNKNOWN, "an earlier try got no answer: it may or may not have been done");
     }
 }
 
@@ -407,6 +398,9 @@ enum sg_err client_call(struct client *c, const struct request *r, struct arena 
     }
     if (out->err == SG_OK) {
         explain_no_node(&e); /* There was no try at all. */
+    } else if (!e.may_be_done) {
+        say_also(&e, out->err,
+                 "nothing was done"); /* Each try ended with an error that is_final() knows as not done. */
     }
     say_doubt(&e);
     CHECK(out->err != SG_OK);

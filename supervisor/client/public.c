@@ -6,6 +6,7 @@
 
 #include "proto/base/check.h"
 #include "proto/base/mem.h"
+#include "proto/transfer_check.h"
 #include "supervisor/client/client.h"
 #include "supervisor/client/public.h"
 #include "supervisor/client/token_file.h"
@@ -243,10 +244,13 @@ static const char *convert(const struct shardgate_transfer *from, struct arena *
         to->addenda[i] = optional(from->addenda[i]);
     }
     const char *wrong = convert_parsed(from, to, why, why_size);
-    if (wrong == NULL && transfer_check_asked(to, why, why_size) != SG_OK) {
-        wrong = why;
+    if (wrong != NULL) {
+        return wrong;
     }
-    return wrong;
+    struct rejection r;
+    rejection_init(&r);
+    transfer_check_asked(to, &r);
+    return rejection_why(&r, why, why_size) == SG_OK ? NULL : why;
 }
 
 static void reject(struct shardgate_result *result, const char *why)

@@ -53,9 +53,10 @@ struct result ach_result_of_rest(struct result *first, const struct ach_intake *
                                        "'shardgate transfers cancel %s'",
                                        submit_state_name(first->state), in->id));
         verdict = REJECTED;
-    } else if (first->verdict == REJECTED && reason_begins(first->reason, REASON_TOO_OLD)) {
+    } else if (first->verdict == REJECTED && first->code == REJECT_TOO_OLD) {
         /* No word of another modifier: under that the same file would be paid again. */
         reason = span_str(REASON_TOO_OLD "not sent, as this file was accepted before: see its first payment");
+        return (struct result){.verdict = REJECTED, .reason = reason, .code = REJECT_TOO_OLD};
     } else if (first->verdict == REJECTED) {
         const char *ids =
             in->shard_key[0] != '\0'

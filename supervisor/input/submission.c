@@ -2,14 +2,15 @@
 
 #include <stdlib.h>
 
+#include "proto/transfer_field.h"
 #include "shard/ach/rules/refusal.h"
 #include "proto/base/mem.h"
 #include "proto/rows.h"
 #include "supervisor/verbs/views/view_json.h"
 #include "supervisor/verbs/views/view.h"
 
-static const char *const verdict_names[VERDICTS] = {"not_sent",    "accepted", "folded", "rejected",
-                                                    "unavailable", "refused",  "unknown"};
+static const char *const verdict_names[VERDICTS] = {"not_sent",    "accepted", "folded",  "rejected",
+                                                    "unavailable", "refused",  "unknown", "valid"};
 
 const char *verdict_name(enum verdict v)
 {
@@ -46,7 +47,10 @@ void submission_group(struct submission *s, struct arena *a, struct submit_batch
     for (size_t i = 0; i < s->list.count; i++) {
         const struct transfer_item *item = &s->list.items[i];
         if (item->reason.n > 0) {
-            s->results[i] = (struct result){.verdict = REJECTED, .reason = item->reason};
+            s->results[i] = (struct result){.verdict = REJECTED,
+                                            .reason = item->reason,
+                                            .field = item->field,
+                                            .more_errors = item->more_errors};
         } else {
             places[count++] = (struct place){item->transfer.routing_number, i};
         }
@@ -64,30 +68,44 @@ void submission_group(struct submission *s, struct arena *a, struct submit_batch
     }
 }
 
-struct request submission_part(const struct submission *s, const struct submit_batch *b, size_t from)
+size_t submission_part(const struct submission *s, const struct submit_batch *b, size_t from,
+                       struct request *out)
 {
-    struct request r = {.kind = REQUEST_SUBMIT, .routing_number = b->shard};
+    size_t count = 0;
     size_t size = 0;
 
-    while (from + r.transfers_count < b->count &&
-           request_has_room(&s->list.items[b->items[from + r.transfers_count]].transfer, r.transfers_count,
-                            &size)) {
-        r.transfers_count++;
+    while (from + count < b->count &&
+           request_has_room(&s->list.items[b->items[from + count]].transfer, count, &size)) {
+        count++;
     }
-    r.transfers = mem_alloc(r.transfers_count * sizeof *r.transfers);
-    for (size_t i = 0; i < r.transfers_count; i++) {
-        r.transfers[i] = s->list.items[b->items[from + i]].transfer;
+    struct transfer *transfers = mem_alloc(count * sizeof *transfers);
+    for (size_t i = 0; i < count; i++) {
+        transfers[i] = s->list.items[b->items[from + i]].transfer;
     }
-    return r;
+    *out = (struct request){.kind = REQUEST_SUBMIT, .routing_number = b->shard};
+    if (s->is_dry_run) {
+        out->dry_run = transfers;
+        out->dry_run_count = count;
+    } else {
+        out->transfers = transfers;
+        out->transfers_count = count;
+    }
+    return count;
+}
+
+void submission_part_release(struct request *part)
+{
+    mem_free(part->transfers);
+    mem_free(part->dry_run);
 }
 
 /* --- Answers -------------------------------------------------------------------------------- */
 
-static enum verdict verdict_of(enum outcome outcome)
+static enum verdict verdict_of(const struct submission *s, enum outcome outcome)
 {
     switch (outcome) {
     case OUTCOME_ACCEPTED:
-        return ACCEPTED;
+        return s->is_dry_run ? VALID : ACCEPTED;
     case OUTCOME_FOLDED:
         return FOLDED;
     case OUTCOME_REJECTED:
@@ -131,10 +149,10 @@ static enum verdict verdict_of_err(enum sg_err err)
 }
 
 static void decide(struct submission *s, const struct submit_batch *b, size_t from, size_t to,
-                   enum verdict verdict, struct span reason)
+                   struct result result)
 {
     for (size_t i = from; i < to; i++) {
-        s->results[b->items[i]] = (struct result){.verdict = verdict, .reason = reason};
+        s->results[b->items[i]] = result;
     }
 }
 
@@ -146,7 +164,7 @@ static void take_results(struct submission *s, struct submit_batch *b, size_t fr
         size_t item = b->items[from + i];
         bool mine = span_eq(r->id, s->list.items[item].transfer.id);
         s->results[item] =
-            mine ? (struct result){.verdict = verdict_of(r->outcome),
+            mine ? (struct result){.verdict = verdict_of(s, r->outcome),
                                    .index = r->index,
                                    .reason = arena_dup(&b->arena, r->reason),
                                    .state = r->state,
@@ -156,7 +174,10 @@ static void take_results(struct submission *s, struct submit_batch *b, size_t fr
                                    .closes_ms = r->closes_ms,
                                    .effective_day = r->effective_day,
                                    .stream = arena_dup(&b->arena, r->stream),
-                                   .refused = r->refused}
+                                   .refused = r->refused,
+                                   .code = r->code,
+                                   .field = r->field,
+                                   .more_errors = arena_dup(&b->arena, r->more_errors)}
                  : (struct result){.verdict = UNKNOWN,
                                    .reason = span_str("the answer was for another id: submit it again")};
     }
@@ -174,7 +195,15 @@ size_t submission_take(struct submission *s, struct submit_batch *b, size_t from
     enum verdict verdict = reply->err == SG_OK ? UNKNOWN : verdict_of_err(reply->err);
     struct span why = reply->err == SG_OK ? span_str("the answer has another number of results: submit again")
                                           : arena_dup(&b->arena, reply->text);
-    decide(s, b, from, from + n, verdict, why);
+    if (s->is_dry_run && (verdict == UNKNOWN || reply->err == SG_INVALID)) {
+        /* A dry run leaves nothing in doubt. A node that does not know dry runs takes the request for invalid. */
+        verdict = UNAVAILABLE;
+        why = span_str(
+            reply->err == SG_INVALID
+                ? "not checked: a dry run needs version 0.3.0 or later on this node and on the shard's leader"
+                : "not checked: the shard's leader did not answer");
+    }
+    decide(s, b, from, from + n, (struct result){.verdict = verdict, .reason = why});
     if (verdict == REFUSED) {
         b->stop = (struct result){.verdict = REFUSED, .reason = why};
     } else if (verdict == UNAVAILABLE || verdict == UNKNOWN) {
@@ -190,16 +219,43 @@ size_t submission_skip(struct submission *s, const struct submit_batch *b, size_
     if (b->stop.verdict == NOT_SENT) {
         return from;
     }
-    decide(s, b, from, b->count, b->stop.verdict, b->stop.reason);
+    decide(s, b, from, b->count, b->stop);
     return b->count;
 }
 
 void submission_leave(struct submission *s, const struct submit_batch *b, size_t from, const char *why)
 {
-    decide(s, b, from, b->count, UNAVAILABLE, span_str(why));
+    decide(s, b, from, b->count, (struct result){.verdict = UNAVAILABLE, .reason = span_str(why)});
 }
 
 /* --- For people and programs ----------------------------------------------------------------- */
+
+static void field_write(enum transfer_field field, struct json_out *o)
+{
+    const char *name = transfer_field_name(field);
+    json_out_text(o, "rule", span_str(ach_rule_name(ach_refusal_rule(field))));
+    if (name != NULL) {
+        json_out_text(o, "field", span_str(name));
+    }
+}
+
+static void rejection_write(const struct result *r, struct json_out *o)
+{
+    enum transfer_field field = r->field;
+    struct span message = r->reason;
+    struct span more = r->more_errors;
+
+    field_write(field, o);
+    json_out_text(o, "code", span_str(reject_code_name(r->code)));
+    struct json_out errors = json_out_begin_list(o, "errors");
+    do {
+        struct json_out error = json_out_item(&errors);
+        field_write(field, &error);
+        json_out_text(&error, "message", message);
+        json_out_end(&error);
+    } while (rejection_next(&more, &field, &message));
+    json_out_end_list(&errors);
+}
 
 static void result_write(const struct transfer_item *item, const struct result *r, struct json_out *o)
 {
@@ -218,11 +274,7 @@ static void result_write(const struct transfer_item *item, const struct result *
         json_out_text(o, "reason", r->reason);
     }
     if (r->verdict == REJECTED) {
-        struct ach_refusal refusal = ach_refusal_of(r->reason);
-        json_out_text(o, "rule", span_str(ach_rule_name(refusal.rule)));
-        if (refusal.field != NULL) {
-            json_out_text(o, "field", span_str(refusal.field));
-        }
+        rejection_write(r, o);
     }
     if (r->state != SUBMIT_STATE_NONE || r->held) {
         const char *state = r->held ? transfer_state_name(TRANSFER_HELD) : submit_state_name(r->state);
@@ -282,8 +334,11 @@ size_t submission_text(const struct submission *s, struct bytes *out)
     }
     bytes_append(out, "]", 1);
     write_counts(&document, counts);
+    if (s->is_dry_run) {
+        bytes_printf(out, ",\"valid\":%zu,\"dry_run\":true", counts[VALID]);
+    }
     bytes_append(out, "}\n", 2);
-    return counts[ACCEPTED] + counts[FOLDED];
+    return counts[ACCEPTED] + counts[FOLDED] + counts[VALID];
 }
 
 json_t *submission_document(json_t *rows, const size_t counts[VERDICTS])
@@ -292,4 +347,10 @@ json_t *submission_document(json_t *rows, const size_t counts[VERDICTS])
     CHECK(document.tree != NULL);
     write_counts(&document, counts);
     return document.tree;
+}
+
+void submission_mark_dry_run(json_t *document, const size_t counts[VERDICTS])
+{
+    view_add(document, "valid", view_number(counts[VALID]));
+    view_add(document, "dry_run", json_true());
 }

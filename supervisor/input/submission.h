@@ -12,9 +12,9 @@
 #include "proto/client.h"
 #include "supervisor/input/transfer_json.h"
 
-enum verdict { NOT_SENT, ACCEPTED, FOLDED, REJECTED, UNAVAILABLE, REFUSED, UNKNOWN, VERDICTS };
+enum verdict { NOT_SENT, ACCEPTED, FOLDED, REJECTED, UNAVAILABLE, REFUSED, UNKNOWN, VALID, VERDICTS };
 /* For programs. With UNAVAILABLE and REFUSED nothing was done: the first may be sent again, the second not before who
- * sends it has the right. */
+ * sends it has the right. VALID stands for ACCEPTED in a dry run. */
 const char *verdict_name(enum verdict v);
 
 struct result {
@@ -29,11 +29,15 @@ struct result {
     uint32_t effective_day;
     struct span stream;
     bool refused;
+    enum reject_code code;
+    enum transfer_field field;
+    struct span more_errors;
 };
 
 struct submission {
     struct transfer_list list;
     struct result *results; /* One an item. */
+    bool is_dry_run;        /* The leaders check the transfers and submit none. */
 };
 
 /* Transfers of one routing number, in their order. */
@@ -49,9 +53,11 @@ struct submit_batch {
 /* Rejects the bad ones and puts the others into batches, ascending by routing number. All of it lies in a, but for the
  * arenas of the batches, which are to be released. */
 void submission_group(struct submission *s, struct arena *a, struct submit_batch **batches, size_t *count);
-/* The request with as many of a batch, from there on, as fit: at least one. Its transfers are the caller's to free
- * (mem_free()). */
-struct request submission_part(const struct submission *s, const struct submit_batch *b, size_t from);
+/* Make out the request with as many of a batch, from there on, as fit, and return how many: at least one. Release it
+ * with submission_part_release(). */
+size_t submission_part(const struct submission *s, const struct submit_batch *b, size_t from,
+                       struct request *out);
+void submission_part_release(struct request *part);
 /* What the answer to that request, of n transfers, says of each; reply is borrowed. Returns where to go on: the
  * end of the batch also when the rest need not be tried. */
 size_t submission_take(struct submission *s, struct submit_batch *b, size_t from, size_t n,
@@ -68,7 +74,9 @@ json_t *submission_row(const struct transfer_item *item, const struct result *r)
 void submission_rows(const struct submission *s, json_t *rows, size_t counts[VERDICTS]);
 /* All of it, with rows (taken); NULL: the caller prints them. */
 json_t *submission_document(json_t *rows, const size_t counts[VERDICTS]);
-/* Both at once, appended as text. Returns how many were accepted or folded. */
+/* Add to such a document what a dry run says in addition. */
+void submission_mark_dry_run(json_t *document, const size_t counts[VERDICTS]);
+/* Both at once, appended as text. Returns how many were accepted, folded or valid. */
 size_t submission_text(const struct submission *s, struct bytes *out);
 
 #endif

@@ -1,7 +1,6 @@
 #include "supervisor/input/transfer_json.h"
 
 #include <jansson.h>
-#include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +8,7 @@
 
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
+#include "proto/transfer_check.h"
 #include "proto/transfer_field.h"
 #include "shard/ach/format/form.h"
 #include "supervisor/base/json_size.h"
@@ -16,25 +16,12 @@
 #include "supervisor/input/json_split.h"
 #include "supervisor/base/words.h"
 
-#define REASON_SIZE 320
-
 struct reading {
     struct arena *arena;
     struct transfer_item *item;
     bool has_amount;
+    struct rejection *errors;
 };
-
-static bool PRINTF_LIKE(2, 3) bad(struct reading *r, const char *fmt, ...)
-{
-    char text[REASON_SIZE];
-    va_list args;
-
-    va_start(args, fmt);
-    (void)vsnprintf(text, sizeof text, fmt, args);
-    va_end(args);
-    r->item->reason = arena_dup(r->arena, span_str(text));
-    return false;
-}
 
 /* --- Values --------------------------------------------------------------------------- */
 
@@ -58,7 +45,7 @@ static struct json_member member_of(const char *key, const json_t *value)
 
 static bool expected(struct reading *r, const struct transfer_field_info *f, const char *what)
 {
-    return bad(r, "%s: %s is expected", f->name, what);
+    return rejection_add(r->errors, f->field, "%s: %s is expected", f->name, what);
 }
 
 static bool read_text(struct reading *r, const struct transfer_field_info *f, const struct json_member *m,
@@ -75,7 +62,8 @@ static bool read_texts(struct reading *r, const struct transfer_field_info *f, c
 {
     size_t count = json_array_size(m->value);
     if (!json_is_array(m->value) || count > TRANSFER_ADDENDA_MAX) {
-        return bad(r, "%s: a list of at most %d texts is expected", f->name, TRANSFER_ADDENDA_MAX);
+        return rejection_add(r->errors, f->field, "%s: a list of at most %d texts is expected", f->name,
+                             TRANSFER_ADDENDA_MAX);
     }
     struct span *texts = arena_array(r->arena, count, sizeof *texts);
     for (size_t i = 0; i < count; i++) {
@@ -104,9 +92,12 @@ static bool read_aba(struct reading *r, const struct transfer_field_info *f, con
     const char *why = "";
     out->n = 0; /* A payment with a bad routing number is not for the default one. */
     if (m->kind != JSON_KIND_TEXT) {
-        return bad(r, "%s: nine digits in quotes are expected (a number would lose leading zeros)", f->name);
+        return rejection_add(r->errors, f->field,
+                             "%s: nine digits in quotes are expected (a number would lose leading zeros)",
+                             f->name);
     }
-    return aba_parse(m->text, out, &why) == SG_OK || bad(r, "%s: %s", f->name, why);
+    return aba_parse(m->text, out, &why) == SG_OK ||
+           rejection_add(r->errors, f->field, "%s: %s", f->name, why);
 }
 
 static bool not_a_choice(struct reading *r, const struct transfer_field_info *f)
@@ -162,7 +153,8 @@ static bool read_field(struct reading *r, const struct transfer_field_info *f, c
         r->has_amount = true;
         ((struct cents *)at)->n = m->whole;
         return m->kind == JSON_KIND_WHOLE ||
-               bad(r, "%s: whole cents are expected, as a number without point or exponent", f->name);
+               rejection_add(r->errors, f->field,
+                             "%s: whole cents are expected, as a number without point or exponent", f->name);
     case FIELD_TYPE_FLAG:
         *(bool *)at = m->flag;
         return m->kind == JSON_KIND_FLAG || expected(r, f, "true or false");
@@ -181,7 +173,7 @@ static bool read_field(struct reading *r, const struct transfer_field_info *f, c
 
 /* --- Keys ------------------------------------------------------------------------------- */
 
-static bool unknown_key(struct reading *r, const char *name)
+static void unknown_key(struct reading *r, const char *name)
 {
     const char *known[FIELD_END];
     size_t count = 0;
@@ -192,8 +184,12 @@ static bool unknown_key(struct reading *r, const char *name)
         }
     }
     const char *near = words_nearest(name, known, count);
-    return near != NULL ? bad(r, "unknown key %.64s: did you mean %s?", name, near)
-                        : bad(r, "unknown key %.64s: leave it out, or put it into metadata", name);
+    if (near != NULL) {
+        rejection_add(r->errors, FIELD_NONE, "unknown key %.64s: did you mean %s?", name, near);
+    } else {
+        rejection_add(r->errors, FIELD_NONE, "unknown key %.64s: leave it out, or put it into metadata",
+                      name);
+    }
 }
 
 /* false: it is for the library, which says what is wrong, if anything is. */
@@ -213,38 +209,42 @@ static bool read_plain(struct reading *r, struct span object)
     return p.is_whole;
 }
 
-static bool read_object(struct reading *r, const json_t *object)
+static void read_object(struct reading *r, const json_t *object)
 {
-    const json_t *id = json_object_get(object, "id");
+    size_t unknown_count = 0;
     const char *name;
     json_t *value;
 
-    /* First, so that also a bad one can be named. */
-    if (json_is_string(id)) {
-        r->item->transfer.id = arena_dup(r->arena, span_of(json_string_value(id), json_string_length(id)));
-    }
     json_object_foreach((json_t *)(uintptr_t)object, name, value)
     {
         const struct json_member m = member_of(name, value);
         const struct transfer_field_info *f = transfer_field_find(m.key);
-        if (f == NULL ? !unknown_key(r, name) : !read_field(r, f, &m)) {
-            return false;
+        if (f != NULL) {
+            (void)read_field(r, f, &m);
+        } else if (unknown_count++ < REJECTION_UNKNOWN_KEYS_MAX) {
+            unknown_key(r, name);
         }
     }
-    return true;
 }
 
-static bool judge(struct reading *r)
+static void check(struct reading *r)
 {
-    char why[REASON_SIZE];
+    const struct transfer *t = &r->item->transfer;
+    struct rejection *errors = r->errors;
 
-    if (!r->has_amount && transfer_original(&r->item->transfer).n == 0) {
-        return bad(r, "amount is missing");
+    /* Which fields are required depends on whether the payment names an original. */
+    if (rejection_has(errors, FIELD_REVERSES) || rejection_has(errors, FIELD_RETRIES) ||
+        rejection_has(errors, FIELD_CORRECTS) || rejection_has(errors, FIELD_AFTER_PRENOTE)) {
+        return;
     }
-    if (r->item->transfer.routing_number.n == 0) {
-        return bad(r, "routing_number is missing: give it here, or for all with --shard");
+    if (!r->has_amount && transfer_original(t).n == 0) {
+        rejection_add(errors, FIELD_AMOUNT, "amount is missing");
     }
-    return transfer_check_asked(&r->item->transfer, why, sizeof why) == SG_OK || bad(r, "%s", why);
+    if (t->routing_number.n == 0) {
+        rejection_add(errors, FIELD_ROUTING_NUMBER,
+                      "routing_number is missing: give it here, or for all with --shard");
+    }
+    transfer_check_asked(t, errors);
 }
 
 /* The values themselves are not repeated: they are names and account numbers. */
@@ -252,61 +252,79 @@ static bool not_json(struct reading *r, const json_error_t *error)
 {
     switch ((unsigned)json_error_code(error)) {
     case json_error_duplicate_key:
-        return bad(r, "a key stands here twice (column %d): which one is meant?", error->column);
+        return rejection_add(r->errors, FIELD_NONE,
+                             "a key stands here twice (column %d): which one is meant?", error->column);
     case json_error_numeric_overflow:
-        return bad(r, "a number is too large (column %d)", error->column);
+        return rejection_add(r->errors, FIELD_NONE, "a number is too large (column %d)", error->column);
     case json_error_premature_end_of_input:
-        return bad(r, "it ends in the middle");
+        return rejection_add(r->errors, FIELD_NONE, "it ends in the middle");
     case json_error_null_character:
     case json_error_null_byte_in_key:
-        return bad(r, "\\u0000 stands in a text (column %d): no bank takes it; leave it out", error->column);
+        return rejection_add(r->errors, FIELD_NONE,
+                             "\\u0000 stands in a text (column %d): no bank takes it; leave it out",
+                             error->column);
     case json_error_invalid_utf8:
-        return bad(r, "a byte that is no UTF-8 (column %d): save it as UTF-8, or as ASCII", error->column);
+        return rejection_add(r->errors, FIELD_NONE,
+                             "a byte that is no UTF-8 (column %d): save it as UTF-8, or as ASCII",
+                             error->column);
     case json_error_stack_overflow:
-        return bad(r, "brackets within brackets, too deep (column %d)", error->column);
+        return rejection_add(r->errors, FIELD_NONE, "brackets within brackets, too deep (column %d)",
+                             error->column);
     default:
-        return bad(r, "this is not JSON (column %d)", error->column);
+        return rejection_add(r->errors, FIELD_NONE, "this is not JSON (column %d)", error->column);
     }
+}
+
+static void read_transfer(struct reading *r, struct span object, const struct transfer_usual *usual)
+{
+    const struct transfer blank = {
+        .routing_number = usual->routing_number, .id = usual->id, .effective_date = DAY_NONE};
+    json_error_t error;
+
+    r->item->transfer = blank;
+    if (object.n > TRANSFER_JSON_SIZE_MAX_BYTES) {
+        rejection_add(r->errors, FIELD_NONE,
+                      "it is larger than %u MiB: a payment has at most %d addenda and %d bytes of metadata",
+                      TRANSFER_JSON_SIZE_MAX_BYTES >> 20, TRANSFER_ADDENDA_MAX, TRANSFER_METADATA_SIZE_MAX);
+        return;
+    }
+    if (read_plain(r, object)) {
+        check(r);
+        return;
+    }
+    rejection_init(r->errors);
+    if (json_has_more_values(object, TRANSFER_JSON_VALUES_MAX)) { /* The keys read so far may name it. */
+        rejection_add(
+            r->errors, FIELD_NONE,
+            "it has more than %d JSON values: a payment has at most %d addenda and %d bytes of metadata",
+            TRANSFER_JSON_VALUES_MAX, TRANSFER_ADDENDA_MAX, TRANSFER_METADATA_SIZE_MAX);
+        return;
+    }
+    r->has_amount = false;
+    r->item->transfer = blank;
+    json_t *root =
+        json_loadb((const char *)object.p, object.n, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
+    if (root == NULL) {
+        (void)not_json(r, &error);
+    } else if (!json_is_object(root)) {
+        rejection_add(r->errors, FIELD_NONE, "an object in braces is expected");
+    } else {
+        read_object(r, root);
+        check(r);
+    }
+    json_decref(root);
 }
 
 void transfer_json_read(struct span object, const struct transfer_usual *usual, struct arena *a,
                         struct transfer_item *item)
 {
-    const struct transfer blank = {
-        .routing_number = usual->routing_number, .id = usual->id, .effective_date = DAY_NONE};
-    struct reading r = {.arena = a, .item = item};
-    json_error_t error;
-
-    item->transfer = blank;
-    item->reason = SPAN_NONE;
-    if (object.n > TRANSFER_JSON_SIZE_MAX_BYTES) {
-        (void)bad(&r, "it is larger than %u MiB: a payment has at most %d addenda and %d bytes of metadata",
-                  TRANSFER_JSON_SIZE_MAX_BYTES >> 20, TRANSFER_ADDENDA_MAX, TRANSFER_METADATA_SIZE_MAX);
-        return;
-    }
-    if (read_plain(&r, object)) {
-        (void)judge(&r);
-        return;
-    }
-    if (json_has_more_values(object, TRANSFER_JSON_VALUES_MAX)) { /* The keys read so far may name it. */
-        (void)bad(
-            &r, "it has more than %d JSON values: a payment has at most %d addenda and %d bytes of metadata",
-            TRANSFER_JSON_VALUES_MAX, TRANSFER_ADDENDA_MAX, TRANSFER_METADATA_SIZE_MAX);
-        return;
-    }
-    r.has_amount = false;
-    item->transfer = blank;
-    item->reason = SPAN_NONE;
-    json_t *root =
-        json_loadb((const char *)object.p, object.n, JSON_REJECT_DUPLICATES | JSON_DECODE_ANY, &error);
-    if (root == NULL) {
-        (void)not_json(&r, &error);
-    } else if (!json_is_object(root)) {
-        (void)bad(&r, "an object in braces is expected");
-    } else if (read_object(&r, root)) {
-        (void)judge(&r);
-    }
-    json_decref(root);
+    struct rejection errors;
+    rejection_init(&errors);
+    read_transfer(&(struct reading){.arena = a, .item = item, .errors = &errors}, object, usual);
+    bool is_bad = errors.code != REJECT_NONE;
+    item->reason = is_bad ? arena_dup(a, span_str(errors.text)) : SPAN_NONE;
+    item->field = is_bad ? errors.field : FIELD_NONE;
+    item->more_errors = is_bad ? arena_dup(a, rejection_more(&errors)) : SPAN_NONE;
 }
 
 /* --- The whole text -------------------------------------------------------------------------- */
@@ -338,11 +356,12 @@ static void read_piece(const struct json_piece *piece, struct aba routing_number
                        struct transfer_item *item)
 {
     const struct transfer_usual of_each = {.routing_number = routing_number};
-    struct reading r = {.arena = a, .item = item};
     *item = (struct transfer_item){.line = piece->line};
     transfer_json_read(piece->text, &of_each, a, item);
     if (piece->fault != NULL) {
-        (void)bad(&r, "%s; what follows was not read", piece->fault);
+        item->reason = span_str(arena_printf(a, "%s; what follows was not read", piece->fault));
+        item->field = FIELD_NONE;
+        item->more_errors = SPAN_NONE;
     }
 }
 

@@ -14,6 +14,8 @@ struct transfer_item {
     size_t line;              /* Where it begins, from 1. */
     struct transfer transfer; /* Complete only when reason is empty. */
     struct span reason; /* Why it is bad: what, why, what to do (without the line). Empty: it is fine. */
+    enum transfer_field field; /* That reason is about. */
+    struct span more_errors;   /* After reason, for rejection_next(). */
 };
 
 struct transfer_list {

@@ -100,7 +100,7 @@ void sim_retention_start(struct sim *s)
 bool retention_heard(struct sim *s, struct promise *p, const struct submit_result *r)
 {
     char reason[512];
-    if (r->outcome != OUTCOME_REJECTED || !reason_begins(r->reason, REASON_TOO_OLD)) {
+    if (r->outcome != OUTCOME_REJECTED || r->code != REJECT_TOO_OLD) {
         return false;
     }
     bool is_paid = strstr(span_cstr(r->reason, reason, sizeof reason), "and paid, in file") != NULL;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "shard/state/transfers/reversal.h"
 #include "tests/support/ach_sample.h"
 #include "tests/support/state_script.h"
 
@@ -18,7 +19,7 @@
 static void complete(struct script *s, size_t from, struct transfer *t)
 {
     struct rows rows;
-    char why[256];
+    struct rejection why;
     const char *name = script_arg_from(&s->args, from, "name");
     const char *amount = script_arg_from(&s->args, from, "amount");
     const char *side = script_arg_from(&s->args, from, "side");
@@ -35,10 +36,11 @@ static void complete(struct script *s, size_t from, struct transfer *t)
     t->amount.n = amount == NULL ? 0 : strtoll(amount, NULL, 10);
     t->side = side == NULL ? SIDE_NONE : side_parse(span_str(side));
     state_rig_read(&s->rig, &rows);
-    enum sg_err err = state_reversal_fill(&rows, t, &s->arena, why, sizeof why);
+    rejection_init(&why);
+    enum sg_err err = reversal_fill(&rows, t, &s->arena, &why);
     state_rig_read_end(&rows);
     if (err != SG_OK) {
-        bytes_printf(&s->out, "  the leader refuses: %s\n", err == SG_INVALID ? why : sg_err_name(err));
+        bytes_printf(&s->out, "  the leader refuses: %s\n", err == SG_INVALID ? why.text : sg_err_name(err));
     }
 }
 

@@ -188,24 +188,35 @@ static struct span metadata_of(const struct ach_intake *in, const struct company
     return text;
 }
 
+/* Report an error in a batch header only for the first of its payments that has one. Return true if it is such an error. */
+static bool report(struct ach_intake *in, const struct company *c, uint64_t line, enum transfer_field field,
+                   struct span message)
+{
+    const struct ach_field *place = ach_refusal_place(field);
+    bool is_of_batch = place != NULL && place->record == ACH_BATCH_HEADER;
+    if (!is_of_batch || !c->is_told) {
+        check_tell(intake_at(in, is_of_batch ? c->batch->line : line), ACH_RULE_PAYMENT,
+                   place == NULL ? 0 : place->start, SPAN_FMT, SPAN_ARG(message));
+    }
+    return is_of_batch;
+}
+
 /* By the leader's own rules, and as if it were the day on which the file was made: whoever leads when its payments
  * come takes no fewer of them. */
 static void judge(struct ach_intake *in, const struct settings *s, struct company *c,
                   const struct transfer *t, uint64_t line)
 {
-    char why[WHY_SIZE];
-    enum sg_err err = transfer_check(s->level, t, why, sizeof why);
-    err = err == SG_OK ? ach_validate(s, t, why, sizeof why) : err;
-    err = err == SG_OK ? ach_admit(s, t, c->creation, why, sizeof why) : err;
-    if (err == SG_OK) {
+    struct rejection r;
+    if (transfer_admit(s, t, c->creation, &r)) {
         return;
     }
-    const struct ach_field *field = ach_refusal_of(span_str(why)).place;
-    bool is_of_batch = field != NULL && field->record == ACH_BATCH_HEADER;
-    if (!is_of_batch || !c->is_told) {
-        check_tell(intake_at(in, is_of_batch ? c->batch->line : line), ACH_RULE_PAYMENT,
-                   field == NULL ? 0 : field->start, "%s", why);
-    }
+    enum transfer_field field = r.field;
+    struct span message = span_str(r.text);
+    struct span more = rejection_more(&r);
+    bool is_of_batch = false;
+    do {
+        is_of_batch |= report(in, c, line, field, message);
+    } while (rejection_next(&more, &field, &message));
     c->is_told |= is_of_batch;
 }
 

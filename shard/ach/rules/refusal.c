@@ -1,31 +1,37 @@
 #include "shard/ach/rules/refusal.h"
 
-#include "proto/transfer_field.h"
 #include "shard/ach/format/records.h"
 
 #define ACH_NOWHERE ACH_FIELDS_COUNT
 
-static const struct {
+static const struct row {
+    enum transfer_field field;
     enum ach_rule rule;
     enum ach_field_id place;
-} rows[FIELD_END] = {
+} rows[] = {
 #define FIELD(number, name, ID, type, max, source, flags, rule, place, ...) \
-    [FIELD_##ID] = {ACH_RULE_##rule, ACH_##place},
+    {FIELD_##ID, ACH_RULE_##rule, ACH_##place},
 #include "proto/transfer.def"
 #undef FIELD
+    {FIELD_NONE, ACH_RULE_PAYMENT, ACH_NOWHERE},
 };
 
-struct ach_refusal ach_refusal_of(struct span reason)
+static const struct row *row_of(enum transfer_field field)
 {
-    size_t n = 0;
-    while (n < reason.n && reason.p[n] != ' ' && reason.p[n] != ':' && reason.p[n] != ',') {
-        n++;
+    const struct row *row = rows;
+    while (row->field != field && row->field != FIELD_NONE) {
+        row++;
     }
-    const struct transfer_field_info *f = transfer_field_find(span_of(reason.p, n));
-    if (f == NULL) {
-        return (struct ach_refusal){NULL, ACH_RULE_PAYMENT, NULL};
-    }
-    enum ach_field_id place = rows[f->field].place;
-    return (struct ach_refusal){f->name, rows[f->field].rule,
-                                place == ACH_NOWHERE ? NULL : &ach_fields[place]};
+    return row;
+}
+
+enum ach_rule ach_refusal_rule(enum transfer_field field)
+{
+    return row_of(field)->rule;
+}
+
+const struct ach_field *ach_refusal_place(enum transfer_field field)
+{
+    enum ach_field_id place = row_of(field)->place;
+    return place == ACH_NOWHERE ? NULL : &ach_fields[place];
 }

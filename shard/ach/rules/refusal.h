@@ -1,16 +1,14 @@
-/* Why a payment is refused, for programs. Each reason for people begins with the key that is wrong; this gives that key, and
- * the rule by which 'ach check' would fault a file with such a payment. */
+/* What a rejected field of a payment means in terms of NACHA files. */
 #ifndef SHARD_ACH_RULES_REFUSAL_H
 #define SHARD_ACH_RULES_REFUSAL_H
 
+#include "proto/transfer.h"
 #include "shard/ach/verify/check.h"
 
-struct ach_refusal {
-    const char *field;  /* A key of a transfer; NULL: the reason is about no single one. */
-    enum ach_rule rule; /* ACH_RULE_PAYMENT: no rule of files, but one of this cluster. */
-    const struct ach_field
-        *place; /* Where the key stands in a file; NULL: nowhere, or not always at one place. */
-};
-struct ach_refusal ach_refusal_of(struct span reason);
+/* Return the rule by which 'ach check' reports this field in a file. ACH_RULE_PAYMENT stands for a rule of this cluster
+ * rather than of files, and is the result for FIELD_NONE and unknown numbers. */
+enum ach_rule ach_refusal_rule(enum transfer_field field);
+/* Return where the field is in a file, or NULL if it has no fixed place. */
+const struct ach_field *ach_refusal_place(enum transfer_field field);
 
 #endif

@@ -2,8 +2,8 @@
 #ifndef SHARD_ACH_RULES_VALIDATE_H
 #define SHARD_ACH_RULES_VALIDATE_H
 
+#include "proto/rejection.h"
 #include "proto/settings/settings.h"
-#include "proto/transfer.h"
 
 /* By the rules of s->level, what must be true of a shard's settings before any file can be built: text
  * that fits its fields, a well-formed odfi and origin, limits that allow at
@@ -23,6 +23,8 @@ MUST_USE enum sg_err ach_settings_check(const struct settings *s, char *why, siz
  * SG_INVALID: why (why_size bytes) is one sentence naming the key. */
 MUST_USE enum sg_err ach_validate(const struct settings *s, const struct transfer *t, char *why,
                                   size_t why_size);
+/* Run the same checks, and add an error to r for each bad field. */
+void ach_validate_all(const struct settings *s, const struct transfer *t, struct rejection *r);
 
 /* The two-digit transaction code (docs/ach.md), or 0 when there is none:
  * a debit of a loan is a reversal only, and has no prenote. */
@@ -31,7 +33,7 @@ unsigned ach_transaction_code(const struct transfer *t);
 /* The shard's ODFI as eight digits: settings' odfi, by default the first eight
  * digits of the routing number. */
 void ach_odfi(const struct shard_settings *s, char out[9]);
-/* Return SG_INVALID, with a sentence in why, for a debit with ACCTVERIFY that is over its limit. */
-MUST_USE enum sg_err ach_micro_debit_check(const struct transfer *t, char *why, size_t why_size);
+/* Add an error to r for a debit with ACCTVERIFY that is over its limit. */
+void ach_micro_debit_check(const struct transfer *t, struct rejection *r);
 
 #endif

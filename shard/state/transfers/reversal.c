@@ -1,6 +1,5 @@
 #include "shard/state/transfers/reversal.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "proto/base/fault.h"
@@ -79,21 +78,25 @@ static const char *kind_fault(const struct transfer *t, const struct transfer *o
                : NULL;
 }
 
-static const char *content_fault(const struct transfer *t, const struct transfer *original, struct arena *a)
+/* Return why t does not fit its original, or NULL. *field changes only if the reason is about another field than the one
+ * that names the original. */
+static const char *content_fault(const struct transfer *t, const struct transfer *original, struct arena *a,
+                                 enum transfer_field *field)
 {
     const char *fault = kind_fault(t, original);
-    enum transfer_field field = different_field(t, original);
+    enum transfer_field different = different_field(t, original);
     if (fault != NULL) {
         return arena_printf(a, "%s: %s", transfer_original_key(t), fault);
     }
-    if (field == FIELD_NONE) {
+    if (different == FIELD_NONE) {
         return NULL;
     }
+    *field = different;
     return arena_printf(a,
-                        field != FIELD_SIDE ? "%s: it is that of the transfer named in %s: leave it out"
-                        : is_reversal(t)    ? "%s: a reversal goes the other way than the payment named in %s"
-                                            : "%s: it is that of the transfer named in %s",
-                        transfer_field_name(field), transfer_original_key(t));
+                        different != FIELD_SIDE ? "%s: it is that of the transfer named in %s: leave it out"
+                        : is_reversal(t) ? "%s: a reversal goes the other way than the payment named in %s"
+                                         : "%s: it is that of the transfer named in %s",
+                        transfer_field_name(different), transfer_original_key(t));
 }
 
 /* --- By the leader ----------------------------------------------------------------------- */
@@ -141,9 +144,9 @@ static void correct(struct transfer *t, const struct ach_correction *c, struct a
     t->account_type = type >= 2 && type <= 5 ? types[type] : t->account_type;
 }
 
-/* original becomes what the bank wants it to be. SG_INVALID: why says why nobody knows that. */
+/* original becomes what the bank wants it to be. SG_INVALID: out says why nobody knows that. */
 static enum sg_err take_correction(struct rows *r, const struct transfer_row *row, struct transfer *original,
-                                   struct arena *a, char *why, size_t why_size)
+                                   struct arena *a, struct rejection *out)
 {
     struct item_row change;
     struct bytes records = BYTES_NONE;
@@ -157,11 +160,11 @@ static enum sg_err take_correction(struct rows *r, const struct transfer_row *ro
         struct ach_correction c = ach_correct(item.reason, item.text);
         correct(original, &c, a);
     } else if (err == SG_OK || err == SG_NOTFOUND) {
-        (void)snprintf(why, why_size, "corrects: %s",
-                       row->changed == 0
-                           ? "the bank has asked for no change of this ('shardgate changes list')"
-                           : "the bank's file that says what to change is gone: submit the payment "
-                             "anew, with all its fields");
+        rejection_add(out, FIELD_CORRECTS, "corrects: %s",
+                      row->changed == 0
+                          ? "the bank has asked for no change of this ('shardgate changes list')"
+                          : "the bank's file that says what to change is gone: submit the payment "
+                            "anew, with all its fields");
         err = SG_INVALID;
     }
     bytes_release(&records);
@@ -197,19 +200,19 @@ static enum sg_err as_sent(struct rows *r, const struct transfer_row *row, struc
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
-enum sg_err state_reversal_fill(struct rows *r, struct transfer *t, struct arena *a, char *why,
-                                size_t why_size)
+enum sg_err reversal_fill(struct rows *r, struct transfer *t, struct arena *a, struct rejection *out)
 {
     struct transfer_row row;
     struct transfer original;
     struct fold_row fold;
+    enum transfer_field field = transfer_original_field(t);
     enum sg_err err = store_get_fold(r, t->id, &fold);
     if (err != SG_NOTFOUND) {
         return err == SG_OK ? fill_again(r, t, a) : err;
     }
     err = state_transfer_by_id(r, transfer_original(t), a, &row);
     if (err == SG_NOTFOUND) {
-        (void)snprintf(why, why_size, "%s: " NOBODY, transfer_original_key(t));
+        rejection_add(out, field, "%s: " NOBODY, transfer_original_key(t));
         return SG_INVALID;
     }
     if (err == SG_OK) {
@@ -225,11 +228,10 @@ enum sg_err state_reversal_fill(struct rows *r, struct transfer *t, struct arena
     }
     original.account = span_eq(t->account, submitted) ? submitted : original.account;
     if (is_correction(t)) {
-        err = take_correction(r, &row, &original, a, why, why_size);
+        err = take_correction(r, &row, &original, a, out);
         if (err == SG_OK && t->amount.n == 0 && row.returned == 0) {
-            (void)snprintf(
-                why, why_size,
-                "amount: the payment named in corrects was paid: say what the next one is to have");
+            rejection_add(out, FIELD_AMOUNT,
+                          "amount: the payment named in corrects was paid: say what the next one is to have");
             err = SG_INVALID;
         }
         if (err != SG_OK) {
@@ -245,9 +247,9 @@ enum sg_err state_reversal_fill(struct rows *r, struct transfer *t, struct arena
                                : is_retry(t)  ? span_str("RETRY PYMT")
                                               : original.entry_description;
     }
-    const char *fault = content_fault(t, &original, a);
+    const char *fault = content_fault(t, &original, a, &field);
     if (fault != NULL) {
-        (void)snprintf(why, why_size, "%s", fault);
+        rejection_add(out, field, "%s", fault);
         return SG_INVALID;
     }
     take_rest(t, &original);
@@ -471,12 +473,14 @@ static enum sg_err returned_fault(struct apply *a, const struct settings *s, con
 }
 
 enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct reversal_past *past,
-                           const struct transfer *t, struct transfer_row *row, const char **why)
+                           const struct transfer *t, struct transfer_row *row, enum transfer_field *field,
+                           const char **why)
 {
     struct transfer original;
     struct file_row file = {.state = 0};
     enum sg_err err = state_transfer_by_id(a->rows, transfer_original(t), a->arena, row);
     *why = NULL;
+    *field = transfer_original_field(t);
     if (err == SG_NOTFOUND) {
         *why = arena_printf(a->arena, "%s: " NOBODY, transfer_original_key(t));
         return SG_OK;
@@ -497,7 +501,7 @@ enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct rev
         accept_spelling(t, &original);
     }
     if (fault == NULL) {
-        *why = content_fault(t, &original, a->arena);
+        *why = content_fault(t, &original, a->arena, field);
     }
     if (fault == NULL && *why == NULL && t->after_prenote.n > 0) {
         return SG_OK;

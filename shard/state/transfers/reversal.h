@@ -27,10 +27,17 @@ struct reversal_past {
 
 /* May t, which has an original, be accepted? By what stands in clear, so that every
  * replica says the same, whatever keys it has. NULL in *why: yes, and original is the row that
- * reversal_store() takes. */
+ * reversal_store() takes. Otherwise *field is what *why is about. */
 MUST_USE enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct reversal_past *past,
                                     const struct transfer *t, struct transfer_row *original,
-                                    const char **why);
+                                    enum transfer_field *field, const char **why);
+/* For the leader: give t, which names an original, that payment's values for the fields that it leaves out. New texts lie
+ * in the arena.
+ *
+ * SG_INVALID: t does not fit its original, and out, which must be initialized, has the error. SG_NOKEY: the original is
+ * encrypted with a key that r lacks. */
+MUST_USE enum sg_err reversal_fill(struct rows *r, struct transfer *t, struct arena *a,
+                                   struct rejection *out);
 /* It was, as seq. */
 MUST_USE enum sg_err reversal_store(struct apply *a, const struct transfer *t, struct transfer_row *original,
                                     uint64_t seq);

@@ -1,7 +1,6 @@
 #include "proto/base/fault.h"
 #include "shard/ach/rules/admit.h"
 #include "shard/ach/rules/stream.h"
-#include "shard/ach/rules/validate.h"
 #include "shard/state/families.h"
 #include "shard/state/rows/counters.h"
 #include "shard/state/inbound/dishonor.h"
@@ -10,8 +9,6 @@
 #include "shard/state/transfers/reversal.h"
 #include "shard/state/rows/tag.h"
 #include "shard/state/transfers/waiting.h"
-
-#define WHY_SIZE 256
 
 /* What one SUBMIT has done so far. */
 struct state_submission {
@@ -30,10 +27,14 @@ struct state_submission {
     struct cents debit, credit;
 };
 
-static void reject(struct apply *a, struct submit_result *result, const char *why)
+/* why is a constant or lies in the command's arena. */
+static void reject(struct submit_result *result, enum reject_code code, enum transfer_field field,
+                   const char *why)
 {
     result->outcome = OUTCOME_REJECTED;
-    result->reason = arena_dup(a->arena, span_str(why));
+    result->code = code;
+    result->field = field;
+    result->reason = span_str(why);
 }
 
 /* The first answer stands, but nobody should believe that it was paid. */
@@ -109,7 +110,7 @@ static enum sg_err answer_known(struct apply *a, const struct fold_row *fold, st
     if (is_ahead || is_same(&first, &content) || is_same(&first, known) || FAULT_BUG("fold-any-content")) {
         return answer_folded(a, fold, result);
     }
-    reject(a, result,
+    reject(result, REJECT_ID_USED, FIELD_ID,
            arena_printf(
                a->arena,
                REASON_ID_USED
@@ -138,27 +139,13 @@ static enum sg_err answer_too_old(struct apply *a, struct span id, struct submit
         : was.file != 0
             ? arena_printf(a->arena, "not paid, as file %llu was abandoned", (unsigned long long)was.file)
             : "cancelled: it is not paid";
-    reject(a, result,
+    reject(result, REJECT_TOO_OLD, FIELD_NONE,
            arena_printf(a->arena,
                         REASON_TOO_OLD
                         "this id was accepted before and %s; it was removed after its retention, and "
                         "'shardgate transfers trace ID --archive DIR' finds it",
                         fate));
     return SG_OK;
-}
-
-/* Never trusts the proposer: what could not be built must not be accepted. */
-static bool is_good(struct apply *a, const struct state_submission *s, const struct transfer *t,
-                    struct submit_result *result)
-{
-    char why[WHY_SIZE] = "";
-    if (transfer_check(s->settings.level, t, why, sizeof(why)) == SG_OK &&
-        ach_validate(&s->settings, t, why, sizeof(why)) == SG_OK &&
-        ach_admit(&s->settings, t, DAY_NONE, why, sizeof(why)) == SG_OK) {
-        return true;
-    }
-    reject(a, result, why);
-    return false;
 }
 
 /* Why it is accepted as held; empty: it is not. */
@@ -289,6 +276,9 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     const char *refused = NULL;
     s->stream = stream != NULL ? stream->name : SPAN_NONE;
     enum sg_err err = receivers_judge(a, &s->receivers, t, s->place, &refused, &held);
+    /* An account that a return has blocked is the first reason that receivers_judge() gives. */
+    bool is_blocked =
+        refused != NULL && s->receivers.shut_by != 0 && s->settings.shard.refuse_after_count > 0;
     if (err == SG_OK && refused == NULL) {
         err = exposure_judge(a, &s->exposure, t, s->stream, &refused, &held);
     }
@@ -296,12 +286,13 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
         return err;
     }
     if (refused != NULL) {
-        reject(a, result, refused);
+        reject(result, REJECT_RULE, is_blocked ? FIELD_ACCOUNT : FIELD_NONE, refused);
         return SG_OK;
     }
     held = is_to_be_screened(s, t, held) ? span_str(HELD_FOR_SCREENING) : held;
     if (!counters_accept(&a->counters, t->side, t->amount)) {
-        reject(a, result, "amount: the shard's total of all time would be too large to count");
+        reject(result, REJECT_RULE, FIELD_AMOUNT,
+               "amount: the shard's total of all time would be too large to count");
         return SG_OK;
     }
     s->count++;
@@ -322,7 +313,9 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     struct span prenote = SPAN_NONE;
     err = err == SG_OK ? find_prenote(a, s, t, &prenote) : err;
     if (prenote.n > 0 && held.n == 0) {
-        result->reason = span_str(arena_printf(a->arena, REASON_AFTER_PRENOTE SPAN_FMT, SPAN_ARG(prenote)));
+        result->prenote = prenote;
+        result->reason =
+            span_str(arena_printf(a->arena, "it waits for the days of prenote " SPAN_FMT, SPAN_ARG(prenote)));
     }
     return err == SG_OK ? store_accepted(a, s, t, held, prenote) : err;
 }
@@ -331,11 +324,12 @@ static enum sg_err accept_reversal(struct apply *a, struct state_submission *s, 
                                    struct submit_result *result)
 {
     struct transfer_row original;
+    enum transfer_field field = FIELD_NONE;
     const char *why = NULL;
     enum sg_err err = block_store(a->rows, &s->block, &a->scratch); /* The original may be in it. */
-    err = err == SG_OK ? reversal_judge(a, &s->settings, &s->past, t, &original, &why) : err;
+    err = err == SG_OK ? reversal_judge(a, &s->settings, &s->past, t, &original, &field, &why) : err;
     if (err == SG_OK && why != NULL) {
-        reject(a, result, why);
+        reject(result, REJECT_RULE, field, why);
         return SG_OK;
     }
     uint64_t seq = a->counters.next_seq;
@@ -351,7 +345,7 @@ static enum sg_err accept_dishonor(struct apply *a, struct state_submission *s, 
     enum sg_err err = block_store(a->rows, &s->block, &a->scratch); /* What has sent it back may be in it. */
     err = err == SG_OK ? dishonor_judge(a, &s->settings, t, &item, &why) : err;
     if (err == SG_OK && why != NULL) {
-        reject(a, result, why);
+        reject(result, REJECT_RULE, FIELD_NONE, why);
         return SG_OK;
     }
     uint64_t seq = a->counters.next_seq;
@@ -374,6 +368,7 @@ static enum sg_err submit_one(struct apply *a, struct state_submission *s, const
                               const struct digest *known, struct submit_result *result)
 {
     struct fold_row fold;
+    struct rejection rejection;
     s->encoded = t->as_read;
     if (s->encoded.n == 0) {
         bytes_clear(&s->scratch);
@@ -391,7 +386,9 @@ static enum sg_err submit_one(struct apply *a, struct state_submission *s, const
     if (err != SG_NOTFOUND) {
         return err;
     }
-    if (!is_good(a, s, t, result)) {
+    /* The proposer is never trusted: what could not be built must not be accepted. */
+    if (!transfer_admit(&s->settings, t, DAY_NONE, &rejection)) {
+        submit_result_reject(result, &rejection, a->arena);
         return SG_OK;
     }
     return t->dishonors != 0            ? accept_dishonor(a, s, t, result)

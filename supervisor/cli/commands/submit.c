@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/base/mem.h"
 #include "supervisor/cli/each.h"
 #include "supervisor/cli/output/progress.h"
 #include "supervisor/cli/commands/submit.h"
@@ -18,14 +17,15 @@ void submit_send(struct cli *c, struct submission *s, struct submit_batch *b)
     progress_add(from);
     while (from < b->count) {
         struct reply reply;
-        struct request part = submission_part(s, b, from);
+        struct request part;
+        size_t count = submission_part(s, b, from, &part);
         if (cli_ask_in(c, &part, &b->arena, &reply) == SG_OK) {
             cli_renew_time(c);
         }
-        size_t next = submission_take(s, b, from, part.transfers_count, &reply);
+        size_t next = submission_take(s, b, from, count, &reply);
         progress_add(next - from);
         from = next;
-        mem_free(part.transfers);
+        submission_part_release(&part);
     }
 }
 
@@ -90,14 +90,20 @@ static void send_part(struct sending *s, struct submit_report *report)
     }
 }
 
-static enum cli_exit answer(struct cli *c, const char *name, struct submit_report *report)
+static enum cli_exit answer(struct cli *c, const char *name, struct submit_report *report, bool is_dry_run)
 {
     json_t *document = submission_document(NULL, report->counts);
+    if (is_dry_run) {
+        submission_mark_dry_run(document, report->counts);
+    }
     enum cli_exit status = submit_show(c, document, &report, 1);
     json_decref(document);
     if (c->args.output == OUTPUT_TEXT) {
         status = status == CLI_DONE ? submit_reasons(c, name, report) : status;
-        submit_total(report->counts);
+        submit_total(report->counts, is_dry_run);
+    }
+    if (status == CLI_DONE && is_dry_run && report->counts[UNAVAILABLE] > 0 && report->counts[REFUSED] == 0) {
+        return cli_fail(c, CLI_UNREACHED, "not all payments could be checked, and none was submitted");
     }
     return status == CLI_DONE ? submit_status(c, report->counts, report->has_unpaid) : status;
 }
@@ -113,6 +119,7 @@ static enum cli_exit submit(struct cli *c, struct input *input, struct aba shard
     if (transfer_json_begin(input->all, &s.split, why, sizeof why) != SG_OK) {
         return cli_fail(c, CLI_FAILED, "%s: %s", input->name, why);
     }
+    s.part.is_dry_run = c->args.option[OPTION_DRY_RUN] != NULL;
     s.stopped = json_object();
     report.results = submit_results_new();
     progress_begin(PROGRESS_PAYMENTS, 0);
@@ -129,7 +136,8 @@ static enum cli_exit submit(struct cli *c, struct input *input, struct aba shard
     transfer_list_release(&s.part.list);
     arena_release(&s.arena);
     json_decref(s.stopped);
-    enum cli_exit status = err == SG_OK ? answer(c, input->name, &report) : cli_fail_err(c, err, reply.text);
+    enum cli_exit status =
+        err == SG_OK ? answer(c, input->name, &report, s.part.is_dry_run) : cli_fail_err(c, err, reply.text);
     submit_report_release(&report);
     submit_results_free(report.results);
     return status;
@@ -151,11 +159,9 @@ enum cli_exit run_submit(struct cli *c)
     if (status == CLI_DONE && submit_is_ach(paths[0], input.all)) {
         return submit_ach(c, paths, c->args.words_count == 0 ? 1 : c->args.words_count, &input);
     }
-    if (status == CLI_DONE && (c->args.words_count > 1 || c->args.option[OPTION_LENIENT] != NULL ||
-                               c->args.option[OPTION_DRY_RUN] != NULL)) {
+    if (status == CLI_DONE && (c->args.words_count > 1 || c->args.option[OPTION_LENIENT] != NULL)) {
         status = cli_fail(c, CLI_USAGE,
-                          "%s is no NACHA file: several files at once, --lenient and --dry-run are for these",
-                          paths[0]);
+                          "%s is no NACHA file: several files at once and --lenient are for these", paths[0]);
     }
     if (status == CLI_DONE) {
         status = submit(c, &input, shard);

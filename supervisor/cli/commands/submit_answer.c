@@ -48,9 +48,10 @@ struct row {
     struct result result;
 };
 
-#define ROW_TEXTS(r)                                                                               \
-    {                                                                                              \
-        &(r)->id, &(r)->result.reason, &(r)->result.note, &(r)->result.window, &(r)->result.stream \
+#define ROW_TEXTS(r)                                                                                \
+    {                                                                                               \
+        &(r)->id, &(r)->result.reason, &(r)->result.note, &(r)->result.window, &(r)->result.stream, \
+            &(r)->result.more_errors                                                                \
     }
 
 void submit_report_add(struct submit_report *report, const struct submission *s)
@@ -227,6 +228,12 @@ enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submi
                             : r->state != SUBMIT_STATE_NONE ? submit_state_name(r->state)
                                                             : verdict_name(r->verdict);
         add_reason(reasons, label, r->reason, row.line);
+        struct span more = r->more_errors;
+        enum transfer_field field;
+        struct span message;
+        while (rejection_next(&more, &field, &message)) {
+            add_reason(reasons, label, message, row.line);
+        }
         add_reason(reasons, "note", r->note, row.line);
         if (json_object_size(reasons) >= SUBMIT_REASONS_MAX) {
             print_reasons(path, reasons);
@@ -240,16 +247,17 @@ enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submi
 
 /* --- Totals --------------------------------------------------------------------------- */
 
-void submit_total(const size_t counts[VERDICTS])
+void submit_total(const size_t counts[VERDICTS], bool is_dry_run)
 {
-    (void)printf("%zu accepted, %zu folded, %zu rejected", counts[ACCEPTED], counts[FOLDED],
+    enum verdict good = is_dry_run ? VALID : ACCEPTED;
+    (void)printf("%zu %s, %zu folded, %zu rejected", counts[good], verdict_name(good), counts[FOLDED],
                  counts[REJECTED]);
-    for (unsigned v = REJECTED + 1; v < VERDICTS; v++) {
+    for (unsigned v = UNAVAILABLE; v <= UNKNOWN; v++) {
         if (counts[v] > 0) {
             (void)printf(", %zu %s", counts[v], verdict_name((enum verdict)v));
         }
     }
-    (void)printf("\n");
+    (void)printf("%s\n", is_dry_run ? "; nothing was submitted (--dry-run)" : "");
 }
 
 enum cli_exit submit_status(const struct cli *c, const size_t counts[VERDICTS], bool has_unpaid)

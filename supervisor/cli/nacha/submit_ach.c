@@ -238,7 +238,7 @@ static enum cli_exit say_files(const struct cli *c, struct ach_file *files, size
         enum cli_exit shown = submit_reasons(c, name_of(files[i].path), &files[i].report);
         status = shown != CLI_DONE ? shown : status;
     }
-    submit_total(counts);
+    submit_total(counts, false);
     return status;
 }
 

@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 
-#include "proto/base/mem.h"
 #include "proto/level.h"
 #include "shard/ach/format/records.h"
 #include "supervisor/http/http.h"
@@ -34,10 +33,10 @@ static void answered(struct http_visit *v, const struct reply *r, size_t number)
 
 static void send_part(struct http_visit *v, struct http_taking *t)
 {
-    struct request part = submission_part(&t->payments.all, t->batch, t->at);
-    t->asked = part.transfers_count;
+    struct request part;
+    t->asked = submission_part(&t->payments.all, t->batch, t->at, &part);
     http_ask(v, &part, answered, 0);
-    mem_free(part.transfers);
+    submission_part_release(&part);
 }
 
 /* The first payment alone, which has the file's id; then the others. */

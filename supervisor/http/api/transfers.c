@@ -1,14 +1,15 @@
 /* POST /v1/transfers: payments to their shards, as 'shardgate transfers submit' sends them.
  *
  * One that comes alone is answered by the status: 201 when it is accepted, 200 when it folded, a problem when it was not
- * taken. Of a list, also of one, the document tells of each, and the status is 200 when all were taken, else 207. */
+ * taken. Of a list, also of one, the document tells of each, and the status is 200 when all were taken, else 207.
+ * A dry run has the same statuses, but 200 in place of 201. */
 #include <stdio.h>
 #include <string.h>
 
-#include "proto/base/mem.h"
 #include "supervisor/http/http.h"
 #include "supervisor/http/routes.h"
 #include "supervisor/input/submission.h"
+#include "supervisor/verbs/views/view.h"
 
 struct posted {
     struct submission all;
@@ -27,20 +28,26 @@ struct posted {
 static void give_one(struct http_visit *v, struct posted *p, json_t *row)
 {
     const struct result *r = &p->all.results[0];
-    struct http_problem problem = {
-        .status = 422, .code = "rejected", .title = "the payment was not accepted", .more = row};
+    struct http_problem problem = {.status = 422,
+                                   .code = reject_code_name(r->code),
+                                   .title = "the payment was not accepted",
+                                   .more = row};
     char text[HTTP_DETAIL_SIZE];
 
-    if (r->verdict == ACCEPTED || r->verdict == FOLDED) {
+    if (r->verdict == ACCEPTED || r->verdict == FOLDED || r->verdict == VALID) {
         http_give_json(v, r->verdict == ACCEPTED ? 201 : 200, row);
         return;
     }
-    if (r->verdict == REJECTED && reason_begins(r->reason, REASON_TOO_OLD)) {
-        problem = (struct http_problem){
-            .status = 410, .code = "tooold", .title = "the id was accepted before, long ago", .more = row};
-    } else if (r->verdict == REJECTED && reason_begins(r->reason, REASON_ID_USED)) {
-        problem = (struct http_problem){
-            .status = 409, .code = "conflict", .title = "the id has another payment", .more = row};
+    if (r->verdict == REJECTED && r->code == REJECT_TOO_OLD) {
+        problem = (struct http_problem){.status = 410,
+                                        .code = reject_code_name(r->code),
+                                        .title = "the id was accepted before, long ago",
+                                        .more = row};
+    } else if (r->verdict == REJECTED && r->code == REJECT_ID_USED) {
+        problem = (struct http_problem){.status = 409,
+                                        .code = reject_code_name(r->code),
+                                        .title = "the id has another payment",
+                                        .more = row};
     } else if (r->verdict == REFUSED) {
         problem = (struct http_problem){
             .status = 403, .code = "refused", .title = "nothing was done with it", .more = row};
@@ -73,6 +80,9 @@ static void finish(struct http_visit *v, struct posted *p)
         submission_rows(&p->all, rows, counts);
         json_t *row = json_incref(json_array_get(rows, 0));
         json_decref(rows);
+        if (p->all.is_dry_run) {
+            view_add(row, "dry_run", json_true());
+        }
         give_one(v, p, row);
     } else {
         struct bytes text = BYTES_NONE;
@@ -96,10 +106,10 @@ static void answered(struct http_visit *v, const struct reply *r, size_t number)
 
 static void send_part(struct http_visit *v, struct posted *p, size_t number)
 {
-    struct request part = submission_part(&p->all, &p->batches[number], p->at[number]);
-    p->asked[number] = part.transfers_count;
+    struct request part;
+    p->asked[number] = submission_part(&p->all, &p->batches[number], p->at[number], &part);
     http_ask(v, &part, answered, number);
-    mem_free(part.transfers);
+    submission_part_release(&part);
 }
 
 static bool is_late(const struct http_visit *v, const struct posted *p)
@@ -153,6 +163,17 @@ static struct span key_of(const struct http_visit *v)
     return is_quoted ? span_of(key.p + 1, key.n - 2) : key;
 }
 
+/* The router has refused any value but true and false. */
+static bool is_dry_run(const struct http_visit *v)
+{
+    for (size_t i = 0; i < v->target.args_count; i++) {
+        if (span_is(v->target.args[i].name, "dry_run") && !span_is(v->target.args[i].value, "false")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void http_run_submit(struct http_visit *v)
 {
     const struct transfer_usual usual = {.id = key_of(v), .count_max = HTTP_TRANSFERS_MAX};
@@ -162,6 +183,7 @@ void http_run_submit(struct http_visit *v)
 
     v->work = p;
     v->release = release;
+    p->all.is_dry_run = is_dry_run(v);
     enum sg_err err =
         transfer_json_parse(span_bytes(&v->x->body), &usual, &v->arena, &p->all.list, why, sizeof why);
     if (err == SG_TOOBIG) {

@@ -60,11 +60,13 @@ static void submit_done(struct shard_submit *submit, enum sg_err err, const stru
         call_retry(c, err, sg_err_text(err));
         return;
     }
-    lane_slot_submitted(lane_slot(c->lane, c->exec.number),
-                        loop_turn_us(c->lane->loop) - c->exec.submitted_us);
     r.results = (struct submit_result *)(uintptr_t)results;
     r.results_count = submit->transfers_count;
-    refusals_count(c->node, results, r.results_count);
+    if (!submit->is_dry_run) {
+        lane_slot_submitted(lane_slot(c->lane, c->exec.number),
+                            loop_turn_us(c->lane->loop) - c->exec.submitted_us);
+        refusals_count(c->node, results, r.results_count);
+    }
     if (r.results_count > SUBMIT_BATCH_TRANSFERS_MAX) {
         answer_elsewhere(c, &r);
     } else {
@@ -76,15 +78,17 @@ void verb_submit(struct call *c, struct lane_slot *s)
 {
     uint8_t *trace = arena_alloc(&c->arena, TRACE_SIZE);
     bool is_traced = traceparent_read(request_arg(&c->request, ARG_TRACEPARENT), trace);
+    bool is_dry_run = c->request.dry_run_count > 0;
     c->exec.submit = (struct shard_submit){
-        .transfers = c->request.transfers,
-        .transfers_count = c->request.transfers_count,
+        .transfers = is_dry_run ? c->request.dry_run : c->request.transfers,
+        .transfers_count = is_dry_run ? c->request.dry_run_count : c->request.transfers_count,
+        .is_dry_run = is_dry_run,
         .trace = is_traced ? span_of(trace, TRACE_SIZE) : SPAN_NONE,
         .done = submit_done,
     };
     c->exec.number = s->group;
     c->exec.submitted_us = loop_turn_us(c->lane->loop);
-    if (c->request.transfers_count == 0) {
+    if (c->exec.submit.transfers_count == 0) {
         call_fail(c, SG_INVALID, "the request holds no transfer");
         return;
     }

@@ -1,43 +1,38 @@
 #include "supervisor/verbs/metrics/refusals.h"
 
-#include <string.h>
-
+#include "proto/transfer_field.h"
 #include "supervisor/node/node_impl.h"
 
-/* A reason begins with the key that is wrong, as docs/http.md names it. Else it is about something between payments. */
-static const char *const causes[] = {
-    "account",      "account_type",  "addenda",        "amount",
-    "check_serial", "corrects",      "effective_date", "entry_description",
-    "id",           "individual_id", "name",           "originator",
-    "rdfi",         "retries",       "reverses",       "routing_number",
-    "same_day",     "sec",           "side",           "other",
-};
-#define CAUSES (sizeof causes / sizeof *causes)
-CHECK_STATIC(CAUSES <= REFUSAL_CAUSES_MAX, "each has a place");
+CHECK_STATIC(FIELD_END <= REFUSAL_CAUSES_MAX, "each field has a counter");
 
-static size_t cause_of(struct span reason)
+/* The causes are the input fields in their order, and then "other". Return the cause of this field. */
+static size_t cause_of(enum transfer_field field)
 {
-    size_t i = 0;
-    for (; i + 1 < CAUSES; i++) {
-        size_t n = strlen(causes[i]);
-        if (reason.n > n && memcmp(reason.p, causes[i], n) == 0 &&
-            (reason.p[n] == ' ' || reason.p[n] == ':')) {
+    size_t cause = 0;
+    for (size_t i = 0; i < transfer_fields_count; i++) {
+        if (transfer_fields[i].is_input && transfer_fields[i].field == field) {
             break;
         }
+        cause += transfer_fields[i].is_input ? 1 : 0;
     }
-    return i;
+    return cause;
 }
 
 void refusals_count(struct node *n, const struct submit_result *results, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         if (results[i].outcome == OUTCOME_REJECTED) {
-            atomic_fetch_add(&n->refusals[cause_of(results[i].reason)], 1);
+            atomic_fetch_add(&n->refusals[cause_of(results[i].field)], 1);
         }
     }
 }
 
 const char *refusals_cause(size_t i)
 {
-    return i < CAUSES ? causes[i] : NULL;
+    for (size_t k = 0; k < transfer_fields_count; k++) {
+        if (transfer_fields[k].is_input && i-- == 0) {
+            return transfer_fields[k].name;
+        }
+    }
+    return i == 0 ? "other" : NULL;
 }

@@ -6,7 +6,7 @@
 
 /* Any thread. */
 void refusals_count(struct node *n, const struct submit_result *results, size_t count);
-/* The key of a payment that a refusal began with, "other" for the last one; NULL behind it. */
+/* Return the label of the i-th counter: the field of a rejection's first error, or "other". NULL after the last one. */
 const char *refusals_cause(size_t i);
 
 #endif

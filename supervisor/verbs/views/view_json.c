@@ -39,6 +39,38 @@ void json_out_end(struct json_out *object)
     }
 }
 
+struct json_out json_out_begin_list(struct json_out *in, const char *key)
+{
+    struct json_out list = *in;
+    if (in->text != NULL) {
+        text_key(in, key);
+        bytes_append(in->text, "[", 1);
+    } else {
+        list.tree = json_array();
+        put(in, key, list.tree);
+    }
+    return list;
+}
+
+struct json_out json_out_item(struct json_out *list)
+{
+    struct json_out o = *list;
+    if (list->text != NULL) {
+        bytes_append_span(list->text, span_str(list->text->p[list->text->n - 1] == '[' ? "{" : ",{"));
+    } else {
+        o.tree = json_object();
+        view_append(list->tree, o.tree);
+    }
+    return o;
+}
+
+void json_out_end_list(struct json_out *list)
+{
+    if (list->text != NULL) {
+        bytes_append(list->text, "]", 1);
+    }
+}
+
 void json_out_text(struct json_out *o, const char *key, struct span value)
 {
     if (o->text == NULL) {

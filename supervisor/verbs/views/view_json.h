@@ -16,6 +16,10 @@ struct json_out {
 /* Of the object itself, or of one within it, by its key. */
 struct json_out json_out_begin(struct json_out *in, const char *key);
 void json_out_end(struct json_out *object);
+/* Begin an array of objects under a key. Each object begins with json_out_item() and ends with json_out_end(). */
+struct json_out json_out_begin_list(struct json_out *in, const char *key);
+struct json_out json_out_item(struct json_out *list);
+void json_out_end_list(struct json_out *list);
 
 /* What can't be printed becomes a question mark, as in view_text(). */
 void json_out_text(struct json_out *o, const char *key, struct span value);

@@ -8,6 +8,7 @@
 
 #include "proto/level.h"
 #include "proto/base/limits.h"
+#include "proto/transfer_check.h"
 #include "tests/support/transfer_sample.h"
 
 /* Each row changes the good transfer and says what must come of it. */
@@ -333,19 +334,27 @@ static void test_reversals_are_of_a_level(void **state)
     assert_non_null(strstr(why, "reverses is of a later level"));
 }
 
+static enum sg_err check_asked(const struct transfer *t, char *why, size_t why_size)
+{
+    struct rejection r;
+    rejection_init(&r);
+    transfer_check_asked(t, &r);
+    return rejection_why(&r, why, why_size);
+}
+
 /* The original has the rest. */
 static void test_check_asked(void **state)
 {
     (void)state;
     char why[160] = "";
     struct transfer t = {.id = span_str("r-1"), .routing_number = {231380104}, .effective_date = DAY_NONE};
-    assert_int_equal(transfer_check_asked(&t, why, sizeof(why)), SG_INVALID);
+    assert_int_equal(check_asked(&t, why, sizeof(why)), SG_INVALID);
     assert_string_equal(why, "originator is missing");
     t.reverses = span_str("pay-1");
-    assert_int_equal(transfer_check_asked(&t, why, sizeof(why)), SG_OK);
+    assert_int_equal(check_asked(&t, why, sizeof(why)), SG_OK);
     assert_int_equal(transfer_check(LEVEL_MAX, &t, why, sizeof(why)), SG_INVALID);
     t.id = SPAN_NONE;
-    assert_int_equal(transfer_check_asked(&t, why, sizeof(why)), SG_INVALID);
+    assert_int_equal(check_asked(&t, why, sizeof(why)), SG_INVALID);
     assert_string_equal(why, "id is missing");
 }
 

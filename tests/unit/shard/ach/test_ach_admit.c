@@ -10,6 +10,15 @@
 #include "tests/support/ach_sample.h"
 
 /* The sample's first payment is a PPD credit of northwind. */
+static enum sg_err admit(const struct settings *s, const struct transfer *t, struct day today, char *why,
+                         size_t why_size)
+{
+    struct rejection r;
+    rejection_init(&r);
+    ach_admit(s, t, today, &r);
+    return rejection_why(&r, why, why_size);
+}
+
 static void test_table(void **state)
 {
     static const struct {
@@ -47,7 +56,7 @@ static void test_table(void **state)
         s->shard.max_ahead_days = rows[i].max_ahead;
         t.effective_date = rows[i].ahead == 0 ? DAY_NONE : (struct day){today.n + rows[i].ahead};
         t.reverses = rows[i].is_reversal ? span_str("t0") : SPAN_NONE;
-        enum sg_err err = ach_admit(s, &t, rows[i].is_undated ? DAY_NONE : today, why, sizeof why);
+        enum sg_err err = admit(s, &t, rows[i].is_undated ? DAY_NONE : today, why, sizeof why);
         if ((err == SG_OK) != (rows[i].why == NULL) || (err != SG_OK && strstr(why, rows[i].why) == NULL)) {
             fail_msg("%s: %s", rows[i].reason, why);
         }
@@ -61,10 +70,10 @@ static void test_retired(void **state)
     char why[256] = "";
     (void)state;
     s->shard.retired = true;
-    assert_int_equal(ach_admit(s, &t, DAY_NONE, why, sizeof why), SG_INVALID);
+    assert_int_equal(admit(s, &t, DAY_NONE, why, sizeof why), SG_INVALID);
     assert_non_null(strstr(why, "routing_number: it is retired"));
     t.reverses = span_str("t0"); /* The bank has that one. */
-    assert_int_equal(ach_admit(s, &t, DAY_NONE, why, sizeof why), SG_OK);
+    assert_int_equal(admit(s, &t, DAY_NONE, why, sizeof why), SG_OK);
 }
 
 int main(void)

@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "shard/state/transfers/reversal.h"
 #include "tests/support/ach_sample.h"
 #include "tests/support/returned_world.h"
 
@@ -22,9 +23,12 @@ static const char *correct(struct returned_world *w, const char *id, int64_t amo
                            .amount = {amount},
                            .corrects = span_str("t1")};
     state_rig_read(&w->rig, &rows);
-    enum sg_err err = state_reversal_fill(&rows, t, &w->arena, why, 256);
+    struct rejection rejection;
+    rejection_init(&rejection);
+    enum sg_err err = reversal_fill(&rows, t, &w->arena, &rejection);
     state_rig_read_end(&rows);
     if (err != SG_OK) {
+        assert_int_equal(rejection_why(&rejection, why, 256), err);
         return why;
     }
     struct transfer sent = *t;

@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "shard/state/transfers/reversal.h"
 #include "tests/support/ach_sample.h"
 #include "tests/support/state_world.h"
 
@@ -113,7 +114,8 @@ static void step_rekey(struct state_world *w)
 static void step_reversal(struct state_world *w)
 {
     struct rows rows;
-    char why[256];
+    struct rejection why;
+    rejection_init(&why);
     struct transfer t = {.routing_number = {STATE_RIG_GROUP}, .effective_date = DAY_NONE};
     size_t id = IDS + test_random_below(&w->of_reversals, REVERSALS);
     t.id = span_str(arena_printf(&w->arena, "id-%zu", id));
@@ -123,7 +125,7 @@ static void step_reversal(struct state_world *w)
     t.reverses = is_retry ? SPAN_NONE : original;
     t.retries = is_retry ? original : SPAN_NONE;
     state_rig_read(&w->a, &rows);
-    enum sg_err err = state_reversal_fill(&rows, &t, &w->arena, why, sizeof why);
+    enum sg_err err = reversal_fill(&rows, &t, &w->arena, &why);
     state_rig_read_end(&rows);
     if (err != SG_OK) {
         return;

@@ -13,6 +13,7 @@
 #include "proto/level.h"
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/inbound/returns.h"
+#include "shard/state/transfers/reversal.h"
 #include "tests/support/ach_sample.h"
 #include "tests/support/returned_world.h"
 
@@ -284,7 +285,8 @@ static void one_that_is_being_taken_back(void **state)
     (void)state;
     struct returned_world w;
     struct rows rows;
-    char why[256] = "";
+    struct rejection why;
+    rejection_init(&why);
     const struct sent_back back = {.code = "R03"};
     const struct window_id window = {.day = day_of(2026, 11, 24), .name = "ND"};
     struct transfer t = {.id = span_str("r1"),
@@ -293,7 +295,7 @@ static void one_that_is_being_taken_back(void **state)
                          .reverses = span_str("t1")};
     returned_open(&w);
     state_rig_read(&w.rig, &rows);
-    assert_int_equal(state_reversal_fill(&rows, &t, &w.arena, why, sizeof why), SG_OK);
+    assert_int_equal(reversal_fill(&rows, &t, &w.arena, &why), SG_OK);
     state_rig_read_end(&rows);
     struct command c = {.kind = COMMAND_SUBMIT, .submit = {.transfers = &t, .transfers_count = 1}};
     c.submit.leaves_day = (uint32_t)window.day.n;

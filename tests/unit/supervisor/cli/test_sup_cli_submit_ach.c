@@ -246,8 +246,9 @@ static void what_makes_no_sense_is_usage(void **state)
 {
     struct cli_run *f = *state;
     cli_run_input(f, "{}\n");
-    assert_int_equal(cli_run(f, (const char *const[]){"transfers", "submit", f->path, "--dry-run", NULL}),
-                     CLI_USAGE);
+    assert_int_equal(
+        cli_run(f, (const char *const[]){"transfers", "submit", f->path, "--lenient", "blocking", NULL}),
+        CLI_USAGE);
     assert_int_equal(cli_run(f, (const char *const[]){"transfers", "submit", f->path, golden, NULL}),
                      CLI_USAGE);
     assert_says(f->errors, "is no NACHA file");

@@ -44,6 +44,7 @@ static void test_doubt_outlives_later_answers(void **state)
         {"a question changes nothing", REQUEST_STATUS, SG_UNKNOWN, SG_REFUSED, SG_REFUSED},
         {"done in the end", REQUEST_SUBMIT, SG_UNKNOWN, SG_OK, SG_OK},
         {"no doubt", REQUEST_SUBMIT, SG_BUSY, SG_REFUSED, SG_REFUSED},
+        {"no try did anything", REQUEST_SUBMIT, SG_BUSY, SG_UNAVAILABLE, SG_UNAVAILABLE},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct script s = {.first = rows[i].first, .then = rows[i].then};
@@ -58,9 +59,11 @@ static void test_doubt_outlives_later_answers(void **state)
         assert_int_equal(client_new(n.address, NULL, &c, why, sizeof why), SG_OK);
         enum sg_err err = client_call(c, &request, &a, &reply);
         (void)span_cstr(reply.text, text, sizeof text);
-        bool denies = strstr(text, "nothing was done") != NULL;
+        /* The node's own claim is dropped, and the client makes it once, from the error code. */
+        const char *denial = strstr(text, "nothing was done");
+        bool denies = denial != NULL && strcmp(denial, "nothing was done") == 0;
         if (err != rows[i].err || s.answered < 2 || strstr(text, "the last word") == NULL ||
-            denies == (err == SG_UNKNOWN)) {
+            (err == SG_UNAVAILABLE ? !denies : err != SG_OK && denial != NULL)) {
             fail_msg("%s: %s after %u answers (%s)", rows[i].reason, sg_err_name(err), s.answered, text);
         }
         client_free(c);

@@ -30,7 +30,12 @@ static void the_text_is_the_document(void **state)
          .effective_day = 20812,
          .stream = span_str("next-day")},
         {.verdict = FOLDED, .state = SUBMIT_STATE_CANCELLED, .reason = span_str("cancelled")},
-        {.verdict = REJECTED, .reason = span_str("id: \"a\" has another payment\n")},
+        {.verdict = REJECTED,
+         .reason = span_str("id: \"a\" has another payment\n"),
+         .field = FIELD_ID,
+         .more_errors = span_of("\x0c"
+                                "name is blank\0\0of no field",
+                                28)},
         {.verdict = UNAVAILABLE, .reason = span_str("")},
         {.verdict = REFUSED, .note = span_str("blanks are gone")},
         {.verdict = UNKNOWN, .held = true},
@@ -56,9 +61,9 @@ static void the_text_is_the_document(void **state)
 static void a_file_that_is_too_old_is_not_told_to_come_again(void **state)
 {
     static const struct {
-        const char *reason;
+        enum reject_code code;
         bool is_told;
-    } rows[] = {{REASON_ID_USED "with other content", true}, {REASON_TOO_OLD "accepted before", false}};
+    } rows[] = {{REJECT_ID_USED, true}, {REJECT_TOO_OLD, false}};
     struct transfer transfers[2] = {{.id = span_str("ach-1")}, {.id = span_str("ach-2")}};
     uint64_t lines[2] = {3, 4};
     const struct ach_intake in = {.transfers = transfers, .lines = lines, .count = 2};
@@ -67,11 +72,12 @@ static void a_file_that_is_too_old_is_not_told_to_come_again(void **state)
         struct arena a = ARENA_INIT;
         struct ach_submission s = {.first.count = 0};
         ach_submission_begin(&s, &in, (struct aba){231380104}, &a);
-        s.all.results[0] = (struct result){.verdict = REJECTED, .reason = span_str(rows[i].reason)};
+        s.all.results[0] =
+            (struct result){.verdict = REJECTED, .code = rows[i].code, .reason = span_str("any words")};
         assert_false(ach_submission_goes_on(&s, &in, &a));
         assert_int_equal(strstr(arena_cstr(&a, s.all.results[0].reason), "another modifier") != NULL,
                          rows[i].is_told);
-        assert_int_equal(reason_begins(s.all.results[1].reason, REASON_TOO_OLD), !rows[i].is_told);
+        assert_int_equal(s.all.results[1].code == REJECT_TOO_OLD, !rows[i].is_told);
         assert_string_equal(ach_submission_outcome(&s), "refused");
         ach_submission_release(&s);
         arena_release(&a);

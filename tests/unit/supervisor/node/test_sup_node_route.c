@@ -232,7 +232,7 @@ static void hops_are_counted_to_their_end(void **state)
 static void answer(struct node_world *w, size_t from, size_t to, uint64_t request_id, enum sg_err err)
 {
     struct message m = {.kind = MESSAGE_FORWARD_REPLY};
-    struct reply r = {.err = err, .text = span_str("nothing was done")};
+    struct reply r = {.err = err, .text = span_str("not here; nothing was done")};
     struct bytes encoded = BYTES_NONE;
     reply_encode(&r, &encoded);
     m.forward_reply.request_id = request_id;
@@ -313,7 +313,7 @@ static void an_answer_of_another_node_does_not_count(void **state)
     assert_null(node_world_answer(w, call));
     answer(w, leader, watch.from, watch.seen[0].request_id, SG_INVALID);
     node_world_advance(w, 5);
-    node_check_refused(node_world_answer(w, call), SG_INVALID, "nothing was done");
+    node_check_refused(node_world_answer(w, call), SG_INVALID, "not here");
     node_world_set_filter(w, NULL, NULL);
     node_world_free(w);
 }

@@ -218,7 +218,7 @@ static void a_change_is_not_done_after_its_time(void **state)
     const struct reply *answer = node_world_answer(w, call);
     assert_non_null(answer);
     assert_string_equal(sg_err_name(answer->err), sg_err_name(SG_UNAVAILABLE));
-    assert_true(node_check_has(answer->text, "nothing was done"));
+    assert_true(node_check_has(answer->text, "has no leader"));
     assert_int_equal(node_world_start(w, (leader + 1) % 3), SG_OK);
     assert_int_equal(node_world_start(w, (leader + 2) % 3), SG_OK);
     node_world_advance(w, 6000);

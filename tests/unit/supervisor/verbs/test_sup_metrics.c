@@ -155,11 +155,14 @@ static void test_what_is_counted(void **state)
     assert_true(node_check_has(figures(w, leader, "1", "false")->data,
                                "shardgate_rejections_total{rule=\"id\"} 0\n"));
     const struct submit_result results[] = {
-        {.outcome = OUTCOME_REJECTED, .reason = span_str("id has more than 64 characters")},
-        {.outcome = OUTCOME_REJECTED, .reason = span_str("identity")},
+        {.outcome = OUTCOME_REJECTED, .field = FIELD_ID},
+        {.outcome = OUTCOME_REJECTED, .reason = span_str("id: only the field counts")},
+        {.outcome = OUTCOME_REJECTED, .field = FIELD_AFTER_PRENOTE},
         {.outcome = OUTCOME_ACCEPTED},
     };
-    refusals_count(node_world_node(w, leader), results, 3);
+    refusals_count(node_world_node(w, leader), results, 4);
+    assert_true(node_check_has(figures(w, leader, "1", "false")->data,
+                               "shardgate_rejections_total{rule=\"after_prenote\"} 1\n"));
     assert_true(node_check_has(figures(w, leader, "1", "false")->data,
                                "shardgate_rejections_total{rule=\"id\"} 1\n"));
     assert_true(node_check_has(figures(w, leader, "1", "false")->data,
