@@ -34,6 +34,13 @@ enum verb_where verb_where(const struct verb_facts *v, const struct request *r)
                                                 : v->where;
 }
 
+enum verb_scope verb_scope(const struct verb_facts *v)
+{
+    bool is_on_shard = v->where == VERB_LEADER || v->where == VERB_REPLICA || v->where == VERB_THERE ||
+                       v->where == VERB_EITHER;
+    return v->scope != SCOPE_DEFAULT ? v->scope : is_on_shard ? SCOPE_SHARD : SCOPE_CLUSTER;
+}
+
 bool verb_is_change(const struct verb_facts *v)
 {
     switch (v->right) {

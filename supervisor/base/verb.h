@@ -42,17 +42,28 @@ enum verb_right {
 const char *verb_right_name(enum verb_right right); /* "submit" ... */
 enum verb_right verb_right_of(struct span name);    /* RIGHT_NONE: there is none of this name. */
 
+/* What a user who is limited to routing numbers may do with a verb. */
+enum verb_scope {
+    SCOPE_DEFAULT, /* SCOPE_SHARD for a verb that runs on a shard, otherwise SCOPE_CLUSTER. */
+    SCOPE_CLUSTER, /* Nothing, whichever routing number the request names. */
+    SCOPE_SHARD,   /* Use it on one of those routing numbers. */
+    SCOPE_LIST /* Also use it without a routing number. The verb must filter its answer by rights_sight(). */
+};
+
 struct verb_facts {
     enum request_kind kind; /* REQUEST_NONE: there is no such verb. */
     enum verb_where where;
     enum verb_repeat repeat;
     enum verb_right right;
+    enum verb_scope scope; /* Read it with verb_scope(). */
     uint32_t four_eyes; /* Of a shard's command: the bit of enum eyes_class under which it needs approval. */
 };
 
 /* Where this request is answered: where its verb is, but at any replica (of the audit trail: at any
  * node) if it only reads and its argument "stale" says that rows from the past will do. */
 enum verb_where verb_where(const struct verb_facts *v, const struct request *r);
+/* Return the verb's scope, never SCOPE_DEFAULT. */
+enum verb_scope verb_scope(const struct verb_facts *v);
 /* Does it change anything? Then a lost answer leaves its outcome unknown. */
 bool verb_is_change(const struct verb_facts *v);
 bool verb_is_repeatable(const struct verb_facts *v, const struct request *r);

@@ -150,53 +150,11 @@ static void recognise(struct call *c, struct known_caller *k)
     c->four_eyes |= c->node->model == NULL ? 0 : c->node->model->cluster.four_eyes;
 }
 
-/* What a user who is limited to routing numbers may do with a verb. */
-enum verb_scope {
-    SCOPE_CLUSTER, /* Nothing, whichever routing number the request names. */
-    SCOPE_SHARD,   /* Use it on one of those routing numbers. */
-    SCOPE_LIST     /* Also use it without a routing number: the answer is filtered by rights_sight(). */
-};
-
-static enum verb_scope scope_of(const struct verb_facts *f)
-{
-    switch ((unsigned)f->kind) {
-    case REQUEST_SHARDS_LIST:
-    case REQUEST_NODES_LIST:
-    case REQUEST_LEADERS:
-    case REQUEST_OP_LIST:
-    case REQUEST_OP_SHOW:
-    case REQUEST_ENDPOINTS_LIST:
-    case REQUEST_AUDIT_LIST:
-    case REQUEST_PROPOSALS_LIST:
-    case REQUEST_USERS_LIST:
-    case REQUEST_TOKENS_LIST:
-        return SCOPE_LIST;
-    case REQUEST_SHARDS_PIN:
-    case REQUEST_SHARDS_UNPIN:
-    case REQUEST_SHARDS_PREFER:
-    case REQUEST_SHARDS_PROMOTE:
-    case REQUEST_SHARDS_DEMOTE:
-    case REQUEST_SHARDS_CREATE:
-    case REQUEST_SHARDS_RETIRE:
-    case REQUEST_REPLICA_ADD:
-    case REQUEST_REPLICA_REMOVE:
-    case REQUEST_REPLICA_MOVE:
-    case REQUEST_BACKUP_RESTORE:
-    case REQUEST_OP_CANCEL:
-        return SCOPE_SHARD;
-    default:
-        break;
-    }
-    bool is_on_shard = f->where == VERB_LEADER || f->where == VERB_REPLICA || f->where == VERB_THERE ||
-                       f->where == VERB_EITHER;
-    return is_on_shard ? SCOPE_SHARD : SCOPE_CLUSTER;
-}
-
 /* Check the request of a user who is limited to routing numbers. Return false if c has been answered. */
 static bool is_in_scope(struct call *c, const struct known_caller *k)
 {
     const struct verb_facts *facts = &c->node->options.verbs[c->request.kind].facts;
-    enum verb_scope scope = scope_of(facts);
+    enum verb_scope scope = verb_scope(facts);
     bool is_named = c->request.routing_number.n != 0;
     /* Another node may answer, and one of an earlier version would not filter. */
     bool is_filtered = facts->where == VERB_NODE || facts->where == VERB_ITSELF ||

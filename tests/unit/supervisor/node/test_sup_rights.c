@@ -87,7 +87,8 @@ static void some_are_for_some_routing_numbers(void **state)
     node_world_as(w, "user/one");
     node_check_ok(node_world_verb(w, 0, REQUEST_SHARDS_SHOW, ABA_A, NULL));
     node_check_refused(node_world_verb(w, 0, REQUEST_SHARDS_SHOW, ABA_B, NULL), SG_REFUSED, "none of them");
-    node_check_refused(node_world_verb(w, 0, REQUEST_STATUS, 0, NULL), SG_REFUSED, "none of them");
+    node_check_refused(node_world_verb(w, 0, REQUEST_STATUS, 0, NULL), SG_REFUSED, "the whole cluster");
+    node_check_refused(node_world_verb(w, 0, REQUEST_STATUS, ABA_A, NULL), SG_REFUSED, "the whole cluster");
     const struct reply *list = node_world_verb(w, 0, REQUEST_SHARDS_LIST, 0, NULL);
     node_check_ok(list);
     char text[2048];
@@ -146,7 +147,7 @@ static void who_moves_his_replicas_sees_how_far_it_is(void **state)
     (void)span_cstr(m->operations[0].name, name, sizeof name);
     const char *const show[] = {"operation", name, NULL};
     node_check_ok(node_world_verb(w, 0, REQUEST_OP_SHOW, ABA_A, show));
-    node_check_refused(node_world_verb(w, 0, REQUEST_OP_SHOW, 0, show), SG_REFUSED, "some routing numbers");
+    node_check_ok(node_world_verb(w, 0, REQUEST_OP_SHOW, 0, show));
     node_world_as(w, NULL);
     node_check_refused(node_world_verb(w, 0, REQUEST_OP_SHOW, ABA_B, show), SG_NOTFOUND, "no operation");
     node_world_free(w);
