@@ -36,6 +36,22 @@ static json_t *arguments_of(const struct http_route *r)
     return list;
 }
 
+/* A verb that the command line hides belongs to the group of the row above it. */
+static const char *group_title(const struct verb_spec *v)
+{
+    while (v > verb_specs && v->group == GROUP_HIDDEN) {
+        v--;
+    }
+    return verb_group_title(v->group);
+}
+
+/* Return true if four eyes can turn the request into a proposal. */
+static bool may_propose(const struct http_route *r)
+{
+    const struct verb_facts *facts = verb_facts(r->kind);
+    return facts->four_eyes != 0 || (strcmp(r->answer, "Plan") == 0 && verb_is_change(facts));
+}
+
 int main(void)
 {
     json_t *routes = json_array();
@@ -46,14 +62,13 @@ int main(void)
         const struct verb_facts *facts = verb_facts(r.kind);
         CHECK(
             json_array_append_new(
-                routes, json_pack("{s:s,s:s,s:s,s:s?,s:s,s:s,s:s?,s:b,s:s?,s:s?,s:o}", "method", r.method,
-                                  "path", r.path, "verb", r.verb->name, "group",
-                                  r.verb->group == GROUP_HIDDEN ? NULL : verb_group_title(r.verb->group),
-                                  "summary", r.summary, "answer", r.answer, "role",
+                routes, json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:s?,s:b,s:s?,s:o}", "method", r.method, "path",
+                                  r.path, "verb", r.verb->name, "group", group_title(r.verb), "summary",
+                                  r.summary, "answer", r.answer, "role",
                                   r.is_open || r.kind == REQUEST_NONE ? NULL : verb_right_name(facts->right),
-                                  "is_change", verb_is_change(facts), "takes",
-                                  r.body_max_bytes == 0 ? NULL : http_route_type(&r), "gives", r.type,
-                                  "arguments", arguments_of(&r))) == 0);
+                                  "may_propose", may_propose(&r), "takes",
+                                  r.body_max_bytes == 0 ? NULL : http_route_type(&r), "arguments",
+                                  arguments_of(&r))) == 0);
     }
     for (size_t i = 0; i < verb_specs_count; i++) {
         const char *why = http_api_why_not(&verb_specs[i]);

@@ -1,4 +1,4 @@
-"""HTTP: health, figures, payments, and each path of docs/openapi.yaml with good and bad input."""
+"""HTTP: health, figures, payments, and each path of docs/openapi.yaml with bad input."""
 
 import http.client
 import json
@@ -8,6 +8,7 @@ import ssl
 import subprocess
 
 from bank import Bank
+from contract import load, operations
 from generated import made_client
 from harness import A, B, ROOT, Cluster, check, main, routing_number, same, settings, transfer, transfers, until
 from test_tls import renew
@@ -256,6 +257,8 @@ def test_roles_and_tokens():
         refused = ask(node, "POST", "/v1/transfers", transfer(A), headers=secrets["prometheus"], tls=identity(c))
         same((refused.status, refused.json()["code"]), (403, "refused"), "who only looks pays")
         check("submit" in refused.json()["detail"], f"it names the role: {refused.text}")
+        refused = get(node, f"/v1/transfers/{A}", 403, headers=secrets["payroll"], tls=identity(c)).json()
+        same((refused["code"], refused["title"]), ("refused", "not allowed"), "the answer to a missing role")
         page_for_each(c, node, secrets)
         c.init("--certificate", f"node/{node.name}")
         check("tls.renewed" in renew(c, node), "a new certificate")
@@ -286,56 +289,6 @@ def test_a_client_made_of_the_description():
 # --- The whole of it -------------------------------------------------------------------
 
 
-def described():
-    """{(method, path): (arguments behind the '?', statuses)} of docs/openapi.yaml."""
-    found, path, key = {}, None, None
-    with open(os.path.join(ROOT, "docs/openapi.yaml"), encoding="utf-8") as f:
-        for line in f.read().partition("\npaths:\n")[2].partition("\ncomponents:\n")[0].splitlines():
-            if match := re.fullmatch(r"  (/\S*):", line):
-                path = match[1]
-            elif match := re.fullmatch(r"    (get|post|delete):", line):
-                key = (match[1].upper(), path)
-                found[key] = (set(), set())
-            elif "parameters/traceparent" in line:
-                pass  # A header.
-            elif "#/components/parameters/" in line:
-                found[key][0].update(set(re.findall(r"parameters/(\w+)", line)) - set(re.findall(r"\{(\w+)\}", path)))
-            elif match := re.match(r'        "(\w+)":', line):
-                found[key][1].add(match[1])
-    return found
-
-
-# What a command needs to be carried out, or the refusal that is right here.
-GIVEN = {"/v1/windows/{aba}/close": {}, "/v1/windows/{aba}/release": {"reason": "test"},
-         "/v1/windows/{aba}/hold": {"reason": "test", "ttl_ms": 60000}, "/v1/shards/{aba}/hold": {"reason": "test"},
-         "/v1/transfers/{aba}/{id}/hold": {"reason": "test"}, "/v1/transfers/{aba}/{id}/refuse": {"reason": "test"},
-         "/v1/files/{aba}/{file}/resolve": {"as": "uploaded", "reason": "test"},
-         "/v1/files/{aba}/{file}/confirm": {"reason": "test"}, "/v1/files/{aba}/{file}/resend": {"reason": "test"},
-         "/v1/files/{aba}/{file}/requeue": {},
-         "/v1/files/{aba}/{file}/reverse": {}, "/v1/webhooks/{aba}/{webhook}/reset": {},
-         "/v1/inbound/{aba}/{file}/retry": {}, "/v1/inbound/{aba}/look": {},
-         "/v1/exceptions/{aba}/{id}/resolve": {"reason": "test"}, "/v1/returns/{aba}/{id}/allow": {"reason": "test"},
-         "/v1/returns/{aba}/{id}/dishonor": {"as": "R68"}, "/v1/files/{aba}/{file}/hold": {"reason": "a test"},
-         "/v1/proposals/{id}/approve": {}, "/v1/proposals/{id}/reject": {"reason": "test"},
-         "/v1/leaders/{aba}": {"force": True}, "/v1/nodes/{node}/drain": {"reason": "test"}}
-REFUSED = {("POST", "/v1/inbound/{aba}/{file}/retry"), ("POST", "/v1/windows/{aba}/release"), ("POST", "/v1/files/{aba}/{file}/resolve"),
-           ("POST", "/v1/files/{aba}/{file}/confirm"), ("POST", "/v1/files/{aba}/{file}/resend"),
-           ("POST", "/v1/files/{aba}/{file}/requeue"),
-           ("DELETE", "/v1/files/{aba}/{file}"), ("DELETE", "/v1/transfers/{aba}/{id}"), ("POST", "/v1/transfers/{aba}/{id}/hold"),
-           ("POST", "/v1/transfers/{aba}/{id}/release"), ("POST", "/v1/transfers/{aba}/{id}/refuse"),
-           ("GET", "/v1/returns/{aba}/{id}"), ("POST", "/v1/exceptions/{aba}/{id}/resolve"),
-           ("POST", "/v1/returns/{aba}/{id}/allow"), ("POST", "/v1/returns/{aba}/{id}/dishonor"), ("POST", "/v1/returns/{aba}/{id}/contest"),
-           ("POST", "/v1/files/{aba}/{file}/hold"), ("POST", "/v1/files/{aba}/{file}/release"),
-           ("GET", "/v1/proposals/{id}"), ("POST", "/v1/proposals/{id}/approve"), ("POST", "/v1/proposals/{id}/reject")}
-ENDLESS = "/v1/events"  # test_webhooks.py reads it.
-
-
-def words(name):
-    """Of an enum in docs/openapi.yaml."""
-    with open(os.path.join(ROOT, "docs/openapi.yaml"), encoding="utf-8") as f:
-        return re.search(rf"\n    {name}: .*enum: \[([^]]*)\]", f.read())[1].split(", ")
-
-
 def fetched(c, path, data):
     """What the bank lays down is taken in once, and its copy goes then."""
     until("it is fetched", lambda: not os.path.exists(path))
@@ -349,8 +302,9 @@ def fetched(c, path, data):
     same((again["state"], again["same_as"]), ("same", 1), "the same bytes by other ways")
 
 
-def test_what_is_described_is_there():
-    paths = described()
+def test_every_route_is_described_and_refuses_bad_input():
+    """test_openapi.py calls the same routes with good input."""
+    described = operations(load())
     with Cluster(http=True) as c:
         out = os.path.join(Bank(c, A).dir, "out")
         os.makedirs(out)
@@ -359,44 +313,34 @@ def test_what_is_described_is_there():
             f.write(text)
         c.start()
         c.run("upgrade", "finalize")
-        c.apply(settings(A, more={"inbound": f"[{{dir: bank/{A}/out, after: delete, every: 1s}}]"}) + 'hooks:\n  erp: {url: "http://127.0.0.1:9/", secret: none, insecure: true}\n')
-        sent = transfer(A)
-        c.accept([sent])
+        c.apply(settings(A, more={"inbound": f"[{{dir: bank/{A}/out, after: delete, every: 1s}}]"}))
+        c.accept([transfer(A)])
         c.run("windows", "close", A)
         file = c.wait_files(A, "uploaded")[0]["id"]
         fetched(c, left, text)
         node = c.nodes[1]
         there = {(r["method"], r["path"]): set(r["args"]) for r in get(node, "/v1").json()["routes"]}
-        same({key: args for key, (args, _) in paths.items()}, there, "docs/openapi.yaml and the routes")
-        until("the audit trail is there", lambda: ask(node, "GET", "/v1/audit").status == 200)
-        config = get(node, "/v1/config").text
-        for state in words("state"):
+        for key, operation in described.items():
+            query = {p["name"] for p in operation.get("parameters", []) if p["in"] == "query"}
+            same(there.pop(key), query, f"the query parameters of {key}")
+        same(there, {}, "routes that docs/openapi.yaml lacks")
+        for state in load()["components"]["schemas"]["PaymentState"]["enum"]:
             get(node, f"/v1/transfers/{A}?state={state}")
-        nacha = get(node, f"/v1/files/{A}/{file}/bytes").text
         for view, part in {"": "Cut-offs", "shards": A, f"shards/{A}": "Replicas", "files": "At the bank", f"files/{A}/{file}": "Its way to the bank",
                            "holds": "Nothing waits for a person", "events": "file.uploaded", "nodes": "MiB"}.items():
             check(part in get(node, "/ui/" + view).text, f"/ui/{view} has no '{part}'")
-        bodies = {"/v1/transfers": (transfer(A), "application/json"), "/v1/config": (config, "application/yaml"),
-                  "/v1/files": (nacha, "application/octet-stream")}
-        for (method, path), (args, statuses) in paths.items():
-            there = path.replace("{id}", sent["id"]).replace("{file}", str(file)).replace("{endpoint}", f"bank-{A}").replace("{node}", "n3")
-            there = there.replace("{webhook}", "erp")
-            target = there.replace("{aba}", A)
-            body, kind = bodies.get(path, (GIVEN.get(path), "application/json")) if method == "POST" else (None, None)
-            c.leader(A)
-            answer = ask(node, method, target if path != ENDLESS else target + "?routing_number=1", body, kind=kind)
-            what = f"{method} {target}: {answer.status} {answer.text[:300]}"
-            check(str(answer.status) in statuses or (method, path) in REFUSED or path == ENDLESS, what)
-            check(answer.status < 500 or path == "/health/{aba}", what)
-            check(answer.type != "application/json" or isinstance(answer.json(), dict), what)
-            for bad, status in ((target + "?nonsense=1", 400), (there.replace("{aba}", "123456789"), 400)):
-                if bad != target:
-                    answer = ask(node, method, bad, body, kind=kind)
-                    same((answer.status, answer.type), (status, "application/problem+json"), f"{method} {bad}: {answer.text}")
-                    same(answer.json()["status"], status, "and it says so itself")
-            same(ask(node, "PUT", target).status, 405, f"PUT {target}")
-            if method == "GET" and "limit" in args:
-                same(ask(node, method, target + "?limit=x").status, 400, f"a page of x rows of {target}")
+        for (method, path), operation in described.items():
+            target = re.sub(r"\{(?!aba)\w+\}", "1", path)
+            kind = next(iter(operation.get("requestBody", {}).get("content", [None])))
+            body = "{}" if kind else None
+            good = target.format(aba=A)
+            wrong = [good + "?nonsense=1"] + ([target.format(aba="123456789")] if "{aba}" in path else [])
+            wrong += [good + "?limit=x" for p in operation.get("parameters", []) if p["name"] == "limit"]
+            for bad in wrong:
+                answer = ask(node, method, bad, body, kind=kind)
+                same((answer.status, answer.type), (400, "application/problem+json"), f"{method} {bad}: {answer.text}")
+                same(answer.json()["status"], 400, "and it says so itself")
+            same(ask(node, "PUT", good).status, 405, f"PUT {good}")
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ import { client } from './gen/client.gen';
 declare const process: { argv: string[] };
 
 async function main(node: string, token: string, payment: Transfer) {
-    const aba = payment.routing_number!;
+    const aba = payment.routing_number;
     const id = payment.id!;
     client.setConfig({ baseUrl: node, auth: token });
     for (let i = 0; i < 2; i++) {
@@ -19,7 +19,7 @@ async function main(node: string, token: string, payment: Transfer) {
     const one = await getTransfersAbaId({ path: { aba, id } });
     say(one.response.status, one.data?.id, one.data?.amount);
     const pending = await getTransfersAba({ path: { aba }, query: { state: 'pending', limit: 10 } });
-    say(pending.response.status, (pending.data?.transfers as Transfer[]).map((t) => t.id));
+    say(pending.response.status, pending.data?.transfers.map((t) => t.id));
     const stranger = await getTransfersAbaId({ path: { aba, id }, auth: undefined });
     say(stranger.response.status, stranger.error?.code);
 }
