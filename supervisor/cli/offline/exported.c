@@ -12,7 +12,7 @@
 #include "proto/base/mem.h"
 #include "supervisor/cli/commands/export_out.h"
 #include "supervisor/cli/offline/export_sums.h"
-#include "supervisor/cli/pages.h"
+#include "supervisor/cli/output/table.h"
 #include "supervisor/verbs/views/view.h"
 
 #define PATH_SIZE 4096
