@@ -358,10 +358,6 @@ bool rates_is_over(const struct shard_settings *s, const struct rates *r, enum r
  * content: as the row says that keeps its answer. SG_NOTFOUND: not, or with other content.
  * SG_NOKEY: nobody can say here. */
 MUST_USE enum sg_err state_known(struct rows *r, const struct transfer *t, struct digest *content);
-/* What t, which has an original (transfer_original()), leaves out is that of this payment. What is new lies in
- * the arena. SG_INVALID: why says what t has that is not its original's. SG_NOKEY. */
-MUST_USE enum sg_err state_reversal_fill(struct rows *r, struct transfer *t, struct arena *a, char *why,
-                                         size_t why_size);
 /* The next transfers for a REKEY to this key: c->rekey is filled, its arrays lie in the arena.
  * SG_NOTFOUND: all are encrypted with it, and the rows say so. SG_NOKEY. */
 MUST_USE enum sg_err state_rekey(struct rows *r, uint32_t key, struct arena *a, struct command *c);

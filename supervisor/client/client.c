@@ -448,7 +448,7 @@ static struct client *client_make(void)
     struct client *c = mem_zalloc(1, sizeof(*c));
     monitor_init(&c->lock);
     bell_init(&c->changed);
-    c->gather = gather_new(c);
+    c->gather = gather_new(c, client_call);
     return c;
 }
 

@@ -45,14 +45,16 @@ struct line {
 
 struct gather {
     struct client *client;
+    gather_call_fn *call;
     struct monitor lock;
     struct line *lines;
 };
 
-struct gather *gather_new(struct client *c)
+struct gather *gather_new(struct client *c, gather_call_fn *call)
 {
     struct gather *g = mem_zalloc(1, sizeof(*g));
     g->client = c;
+    g->call = call;
     monitor_init(&g->lock);
     return g;
 }
@@ -200,8 +202,8 @@ static void part_answer(struct part *p, enum sg_err err, const struct reply *rep
 
 /* transfers are those of all parts. Afterwards every part has its answer; the
  * memory of those that do not lead is their callers' again. */
-static void ask(struct client *c, const struct gather_batch *b, struct transfer *transfers, struct arena *a,
-                struct reply *reply)
+static void ask(const struct gather *g, const struct gather_batch *b, struct transfer *transfers,
+                struct arena *a, struct reply *reply)
 {
     struct request_arg trace = {span_str(ARG_TRACEPARENT), b->head->traceparent};
     const struct request request = {
@@ -213,7 +215,7 @@ static void ask(struct client *c, const struct gather_batch *b, struct transfer 
         .transfers = transfers,
         .transfers_count = b->count,
     };
-    enum sg_err err = client_call(c, &request, a, reply);
+    enum sg_err err = g->call(g->client, &request, a, reply);
     if (err == SG_OK && reply->results_count != b->count) {
         reply->err = SG_UNKNOWN;
         reply->text =
@@ -254,7 +256,7 @@ static void part_ask_alone(struct gather *g, struct part *p)
     struct reply reply;
     p->next = NULL;
     struct transfer *transfers = transfers_of(&alone);
-    ask(g->client, &alone, transfers, &a, &reply);
+    ask(g, &alone, transfers, &a, &reply);
     mem_free(transfers);
     answer_all(g, &alone, &reply);
     arena_release(&a);
@@ -266,7 +268,7 @@ static void lead(struct gather *g, struct line *l, struct gather_batch *b)
     struct arena a = ARENA_INIT;
     struct reply reply;
     struct transfer *transfers = transfers_of(b);
-    ask(g->client, b, transfers, &a, &reply);
+    ask(g, b, transfers, &a, &reply);
     mem_free(transfers);
     lock(g);
     flight_over(g, l); /* First, so that the next leave while answers are handed out. */

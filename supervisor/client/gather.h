@@ -14,8 +14,12 @@
 
 struct gather;
 
-/* c is borrowed and must outlive it. */
-struct gather *gather_new(struct client *c);
+/* Sends one request and waits for its reply, as client_call() does. */
+typedef enum sg_err gather_call_fn(struct client *c, const struct request *r, struct arena *a,
+                                   struct reply *out);
+
+/* Each batch is sent by call(c, ...). c is borrowed and must outlive the result. */
+struct gather *gather_new(struct client *c, gather_call_fn *call);
 /* No call may be under way. */
 void gather_free(struct gather *g);
 

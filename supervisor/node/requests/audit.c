@@ -222,7 +222,7 @@ static void refuse_unrecorded(struct call *c)
     call_fail(
         c, SG_UNAVAILABLE,
         "the audit trail could not be written (%s), and audit_required says that nothing is done without "
-        "it: see 'shardgate status'; nothing was done",
+        "it: see 'shardgate status'",
         a->trouble[0] != '\0' ? a->trouble : "no answer in time");
 }
 

@@ -85,14 +85,11 @@ static void call_expire(struct call *c)
         return;
     }
     if (c->last_err == SG_BUSY) {
-        call_fail(c, SG_BUSY, "%s: %s: nothing was done, try again later", call_name(c), c->last_text);
+        call_fail(c, SG_BUSY, "%s: %s", call_name(c), c->last_text);
         return;
     }
-    call_fail(
-        c, SG_UNAVAILABLE,
-        "%s: %s has no leader that could be reached in time (%s): see 'shardgate status'; nothing was done, "
-        "try again",
-        call_name(c), whose, c->last_text[0] != '\0' ? c->last_text : "no election has succeeded");
+    call_fail(c, SG_UNAVAILABLE, "%s: %s has no leader that could be reached in time (%s)", call_name(c),
+              whose, c->last_text[0] != '\0' ? c->last_text : "no election has succeeded");
 }
 
 /* --- To another node ------------------------------------------------------------------ */
