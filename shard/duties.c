@@ -167,7 +167,7 @@ static void become_ready(struct duties *d, uint64_t term)
         struct log_scope scope = duty_scope(&d->env);
         d->ready_term = term;
         loop_after(d->env.loop, &d->again, duty_backoff_ms(&d->env, ++d->tries));
-        logger_line(LOG_ERROR, &scope, "settings.unreadable", "why=%s", LOG_TEXT(sg_err_text(err)));
+        LOG(SETTINGS_UNREADABLE, &scope, "why=%s", LOG_TEXT(sg_err_text(err)));
         duty_judge(&d->env, err, kv_damage());
         return;
     }

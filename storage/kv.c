@@ -35,7 +35,7 @@ enum sg_err kv_corrupt(struct kv *kv, enum kv_table table, struct span key, cons
     (void)snprintf(damage_text, sizeof(damage_text), "store=%s table=%s key=%s reason=\"%s\"", kv->name,
                    kv_table_name(table), hex_text(shown, hex), why);
     damage_table = table;
-    logger_line(LOG_ERROR, NULL, "store.damaged_record", "%s", damage_text);
+    LOG(STORE_DAMAGED_RECORD, NULL, "%s", damage_text);
     return SG_CORRUPT;
 }
 
@@ -45,7 +45,7 @@ enum sg_err kv_newer(const char *fmt, ...)
     va_start(args, fmt);
     (void)vsnprintf(damage_text, sizeof(damage_text), fmt, args);
     va_end(args);
-    logger_line(LOG_ERROR, NULL, "store.newer_record", "why=%s", LOG_TEXT(damage_text));
+    LOG(STORE_NEWER_RECORD, NULL, "why=%s", LOG_TEXT(damage_text));
     return SG_UNSUPPORTED;
 }
 
@@ -62,7 +62,7 @@ enum kv_table kv_damage_table(void)
 void kv_fail(struct kv *kv)
 {
     if (!atomic_exchange(&kv->failed, true)) {
-        logger_line(LOG_ERROR, NULL, "store.writes_refused", "store=%s", kv->name);
+        LOG(STORE_WRITES_REFUSED, NULL, "store=%s", kv->name);
     }
 }
 

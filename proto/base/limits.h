@@ -286,6 +286,8 @@
 #define SUBMIT_PART_TRANSFERS_MAX 20000     /* Payments that the CLI holds in memory at once, */
 #define SUBMIT_PART_SIZE_BYTES (8u << 20)   /* and the size of their texts at which it stops before that. */
 #define SUBMIT_REASONS_MAX 10000 /* Different reasons that it groups; later ones form new groups. */
+#define SUBMIT_ROWS_SHOWN_MAX \
+    20 /* Payments that a terminal gets a row for; of more, only reasons and totals. */
 #define TRANSFER_JSON_SIZE_MAX_BYTES \
     (4u << 20)                            /* Of one payment. The longest has under 1 MiB without blanks. */
 #define TRANSFER_JSON_VALUES_MAX 12000    /* In it: above its addenda, and all that fits in its metadata. */
@@ -429,7 +431,6 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 
 /* --- State --------------------------------------------------------------- */
 #define REASON_SIZE_MAX 256        /* Kept of what a person or a bank said. */
-#define EVENT_KINDS_MAX 100        /* That the tool looks through for one which may be meant. */
 #define EVENT_SUBJECT_SIZE_MAX 160 /* A transfer id, a window, a file name. */
 #define EVENT_TEXT_SIZE_MAX 512
 #define EVENT_FIELDS_MAX 12

@@ -224,6 +224,12 @@ const char *logger_text(const char *text, char out[static LOG_TEXT_SIZE])
     return out;
 }
 
+#define LOG_EVENT(id, name, level, description) {name, level},
+const struct log_event_info log_events[LOG_EVENTS] = {
+#include "proto/base/log_events.def"
+};
+#undef LOG_EVENT
+
 void logger_line(enum log_level level, const struct log_scope *scope, const char *event, const char *fmt, ...)
 {
     struct logger_output output;
@@ -283,7 +289,7 @@ void logger_tell_dropped(const struct log_scope *scope)
             return;
         }
         if (c.dropped > 0) {
-            logger_line(LOG_WARN, scope, "log.dropped", "event=%s lines=%u", c.event, c.dropped);
+            LOG(LOG_DROPPED, scope, "event=%s lines=%u", c.event, c.dropped);
         }
     }
 }

@@ -43,6 +43,24 @@ const char *logger_text(const char *text, char out[static LOG_TEXT_SIZE]);
 void logger_line(enum log_level level, const struct log_scope *scope, const char *event, const char *fmt, ...)
     PRINTF_LIKE(4, 5);
 
+#define LOG_EVENT(id, name, level, description) LOG_EVENT_##id,
+enum log_event {
+#include "proto/base/log_events.def"
+    LOG_EVENTS
+};
+#undef LOG_EVENT
+
+struct log_event_info {
+    const char *name;
+    enum log_level level;
+};
+extern const struct log_event_info log_events[LOG_EVENTS];
+
+/* Log an event of log_events.def, at its usual level or at another. The rest is as for logger_line(). */
+#define LOG(id, ...) LOG_NAMED(log_events[LOG_EVENT_##id].level, LOG_EVENT_##id, __VA_ARGS__)
+#define LOG_AT(level, id, ...) LOG_NAMED(level, LOG_EVENT_##id, __VA_ARGS__)
+#define LOG_NAMED(level, event, scope, ...) logger_line(level, scope, log_events[event].name, __VA_ARGS__)
+
 /* Lines below level are dropped. Default LOG_INFO. */
 void logger_set_level(enum log_level level);
 

@@ -13,36 +13,6 @@ from collections.abc import Iterator
 
 Graph = dict[str, dict[str, dict[str, str]]]
 
-# Cycles that remain to be cut, one a paragraph. A paragraph may lose files but never gain one.
-KNOWN = """
-shard/ach/build/passed.c shard/ach/rules/validate.c
-
-supervisor/achgateway/api/gateway.c supervisor/achgateway/api/gateway_triggers.c supervisor/achgateway/api/gateway_files.c
-supervisor/achgateway/api/gateway_shards.c supervisor/achgateway/api/gateway_waiting.c supervisor/http/api/events.c
-supervisor/http/api/files.c supervisor/http/api/health.c supervisor/http/api/taking.c supervisor/http/api/transfers.c
-supervisor/http/api/verbs.c supervisor/http/http.c supervisor/http/pages/pages.c supervisor/http/pages/pages_ask.c
-supervisor/http/pages/pages_some.c supervisor/http/pages/sign_in.c supervisor/http/routes.c
-
-supervisor/cli/access.c supervisor/cli/call.c supervisor/cli/carry_out.c supervisor/cli/commands/verbs_access.c
-supervisor/cli/commands/verbs_cluster.c supervisor/cli/commands/verbs_export.c supervisor/cli/each.c supervisor/cli/find.c
-supervisor/cli/interrupt.c supervisor/cli/offline/exported.c supervisor/cli/offline/offline.c supervisor/cli/offline/verbs_backup.c
-supervisor/cli/offline/verbs_restore.c supervisor/cli/output/show.c supervisor/cli/pages.c
-
-supervisor/cli/commands/submit.c supervisor/cli/nacha/submit_ach.c
-
-supervisor/cli/completion.c supervisor/cli/completion_names.c supervisor/cli/help.c supervisor/cli/verbs.c
-
-supervisor/client/client.c supervisor/client/gather.c
-
-supervisor/config/endpoint_ftp.c supervisor/config/endpoint_gpg.c supervisor/config/endpoint_way.c supervisor/config/endpoint_yaml.c
-
-supervisor/verbs/handlers/verbs_catalog.c supervisor/verbs/handlers/verbs_change.c supervisor/verbs/handlers/verbs_proposals.c
-supervisor/verbs/handlers/verbs_requeue.c
-
-supervisor/verbs/views/view_ach.c supervisor/verbs/views/view_file.c supervisor/verbs/views/view_returns.c
-supervisor/verbs/views/view_transfer.c
-"""
-
 # Relies on clang-format: a function's braces are the only ones alone in the first column.
 FUNCTION = re.compile(r"^(?=[A-Za-z_])(static\b)?[^;{}()=#]*?\b(\w+)\([^;{}]*\)\n\{\n(.*?)^\}", re.MULTILINE | re.DOTALL)
 MACRO = re.compile(r"^#[ \t]*define[ \t]+(\w+)((?:.*\\\n)*.*)", re.MULTILINE)
@@ -118,10 +88,7 @@ def tangles(graph: Graph) -> Iterator[tuple[tuple[str, ...], list[str]]]:
 def check(codes: dict[str, str]) -> Iterator[tuple[str, int, str]]:
     """Yield (path, line, text) for each edge of the shortest cycle of each tangle."""
     graph = dependencies(codes)
-    known = [set(paragraph.split()) for paragraph in KNOWN.split("\n\n")]
     for group, cycle in tangles(graph):
-        if any(files.issuperset(group) for files in known):
-            continue
         more = f"; {len(group)} files depend on each other" if len(group) > len(cycle) else ""
         for path, other in zip(cycle, cycle[1:] + cycle[:1]):
             functions = graph[path][other]

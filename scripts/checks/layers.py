@@ -170,7 +170,7 @@ DEFINITION = re.compile(r"^(?:[A-Za-z_][\w \t*]*[ \t*])(\w+)\(", re.MULTILINE)
 FUNCTION_BODY = re.compile(r"^(?!static\b)[A-Za-z_][\w \t*]*?[ \t*](\w+)\([^;{}]*\)\s*\{", re.MULTILINE)
 PROTOTYPE = re.compile(r"^(?!static\b|typedef\b|#)[A-Za-z_][\w \t*]*?[ \t*](\w+)\([^;{}]*\)[^;{}()]*(?:\([^;{}]*\))?;",
                        re.MULTILINE)
-LOG_QUOTE = re.compile(r'\blogger_line\([^;]*?=\\"%')
+LOG_QUOTE = re.compile(r'\b(?:logger_line|LOG|LOG_AT)\([^;]*?=\\"%')
 LIMIT = re.compile(r"^[ \t]*#[ \t]*define[ \t]+(\w*_(?:MAX|LIMIT)(?:_\w+)?)[ \t]+(\S.*)$", re.MULTILINE)
 
 

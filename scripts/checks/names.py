@@ -2,8 +2,7 @@
 """What is named must exist: in documents files that are linked to, paths that are
 quoted, and names in code quotes with an underscore, functions and tests above all;
 in C code documents. In a table whose last column is headed "test" they must be tests
-that run. And the operator's document names every line of the log and every event of a
-shard.
+that run. Every row of the tables of events and log events must be used.
 
 usage: names.py [ROOT]
 """
@@ -22,10 +21,7 @@ PATH = re.compile(r"^(?:%s)/[\w./*-]+$" % "|".join(TOP))
 # What a document asks its reader to put something into.
 PLACEHOLDER = re.compile(r"[A-Z]{3,}(?!\w*\.md)")
 DOCUMENT = re.compile(r"(?<![\w./-])([\w./-]+\.md)\b")
-EVENTS = "docs/operations.md"
-EVENT = re.compile(r'\b(?:logger_line\([^;"]*|apply_event\(a, )"([a-z]+(?:[._-][a-z_-]+)*)"')
-# In the first column of a table.
-TOLD = re.compile(r"`([a-z]+(?:\.[a-z_-]+)?)`")
+EVENT_TABLES = {"proto/base/log_events.def": r"\b(?:LOG\(|LOG_AT\([^,]+,)\s*(\w+),", "shard/state/rows/events.def": r"\bEVENT_(\w+)"}
 # Names of ctest are made of a prefix and a name that stands somewhere.
 CTEST = re.compile(r"^(?:sim_anomaly|sim|cluster|attack|check)_(\w+)$")
 # Tests in C are functions that cmocka is given, in Python those that a file names again or that begin with test_;
@@ -117,28 +113,15 @@ def check_code(name, text, names):
                 yield name, number, f"{target}: no such document"
 
 
-def told_events(text):
-    """The events in the tables of a document, with their lines."""
-    in_table = False
-    for number, line in enumerate(text.split("\n"), 1):
-        in_table = line.startswith("| event |") or (in_table and line.startswith("|"))
-        if in_table:
-            for event in TOLD.findall(line.split("|")[1]):
-                yield event, number
-
-
 def check_events(root, names):
-    made = {}
-    for name in names:
-        if name.endswith(".c") and not name.startswith("tests/"):
-            text = source.read(root, name)
-            for match in EVENT.finditer(text):
-                made.setdefault(match[1], (name, text.count("\n", 0, match.start(1)) + 1))
-    told = dict(told_events(source.read(root, EVENTS)))
-    for event in sorted(set(made) - set(told)):
-        yield *made[event], f"{event}: not in the tables of {EVENTS}"
-    for event in sorted(set(told) - set(made)):
-        yield EVENTS, told[event], f"{event}: nothing makes this event"
+    """Each row of the tables of events is used."""
+    code = "".join(source.read(root, name) for name in names if name.endswith(".c") and not name.startswith("tests/"))
+    for table, pattern in EVENT_TABLES.items():
+        used = set(re.findall(pattern, code))
+        for number, line in enumerate(source.read(root, table).split("\n") if table in names else [], 1):
+            row = re.match(r"\w*EVENT\((\w+),", line)
+            if row and row[1] not in used:
+                yield table, number, f"{row[1]}: nothing makes this event"
 
 
 def main():
@@ -153,8 +136,7 @@ def main():
             problems += check_tests(name, source.read(root, name), tests, words)
         elif name.endswith((".c", ".h", ".proto")):
             problems += check_code(name, source.read(root, name), names)
-    if EVENTS in names:
-        problems += check_events(root, names)
+    problems += check_events(root, names)
     source.report(problems)
 
 

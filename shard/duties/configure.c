@@ -57,7 +57,7 @@ static bool reload(struct configure *c)
     c->is_stale = err != SG_OK;
     if (c->is_stale) {
         struct log_scope scope = duty_scope(c->env);
-        logger_line(LOG_ERROR, &scope, "settings.unreadable", "why=%s", LOG_TEXT(sg_err_text(err)));
+        LOG(SETTINGS_UNREADABLE, &scope, "why=%s", LOG_TEXT(sg_err_text(err)));
         try_again(c);
         duty_judge(c->env, err, kv_damage());
         return false;

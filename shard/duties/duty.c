@@ -328,7 +328,7 @@ bool duty_propose_encoded(struct duty_env *e, struct span command, bool is_early
 void duty_alert(struct duty_env *e, uint64_t file, const char *reason)
 {
     struct log_scope scope = duty_scope(e);
-    logger_line(LOG_WARN, &scope, "alert", "file=%llu reason=%s", (unsigned long long)file, LOG_TEXT(reason));
+    LOG(ALERT, &scope, "file=%llu reason=%s", (unsigned long long)file, LOG_TEXT(reason));
     struct command c = {.kind = COMMAND_ALERT};
     c.file.file = file;
     c.file.reason = span_str(reason);

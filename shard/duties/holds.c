@@ -25,7 +25,7 @@ void holds_stop(struct holds *h)
 static void try_again(struct holds *h, const char *why)
 {
     struct log_scope scope = duty_scope(h->env);
-    logger_line(LOG_WARN, &scope, "hold.retry", "why=%s tries=%u", LOG_TEXT(why), ++h->tries);
+    LOG(HOLD_RETRY, &scope, "why=%s tries=%u", LOG_TEXT(why), ++h->tries);
     loop_after(h->env->loop, &h->timer, duty_backoff_ms(h->env, h->tries));
 }
 

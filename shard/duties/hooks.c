@@ -73,8 +73,7 @@ static void try_again(struct hook_walk *w, const char *why)
 {
     struct log_scope scope = duty_scope(w->hooks->env);
     w->tries++;
-    logger_line(LOG_WARN, &scope, "webhook.retry", "name=%s why=%s tries=%u", LOG_TEXT(w->name),
-                LOG_TEXT(why), w->tries);
+    LOG(WEBHOOK_RETRY, &scope, "name=%s why=%s tries=%u", LOG_TEXT(w->name), LOG_TEXT(why), w->tries);
     loop_after(w->hooks->env->loop, &w->timer, duty_backoff_ms(w->hooks->env, w->tries));
 }
 
@@ -243,7 +242,7 @@ static void send(struct hook_job *j)
                             .routing_number = {(uint32_t)j->group},
                             .events = j->found.events,
                             .events_count = j->found.count,
-.refs = j->refs,
+                            .refs = j->refs,
                             .receipt = j->receipts_count > 0 ? &j->receipts[j->sent_count] : NULL,
                             .done = on_answer};
     poster_send(j->env->poster, &j->post);

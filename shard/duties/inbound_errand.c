@@ -79,7 +79,7 @@ void errand_end(struct inbound_errand *x, const char *why, uint64_t next_ms)
         uint64_t backoff_ms = duty_backoff_ms(k->env, *failures);
         next_ms =
             next_ms != 0 && next_ms < backoff_ms ? next_ms : backoff_ms; /* One bad file delays no other. */
-        logger_line(LOG_WARN, &scope, "inbound.retry", "why=%s tries=%u", LOG_TEXT(why), *failures);
+        LOG(INBOUND_RETRY, &scope, "why=%s tries=%u", LOG_TEXT(why), *failures);
     }
     if (why != NULL && *failures % UPLOAD_ALERT_TRIES == 0 && k->passes != NULL &&
         x->dir != INBOUND_BY_HAND) {

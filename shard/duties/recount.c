@@ -63,7 +63,7 @@ static void judge(struct recount *c, const char *why)
         c->good_index = c->begun_index;
     } else if (c->trouble[0] == '\0') {
         (void)snprintf(text, sizeof text, "the ledger does not add up: %s", why);
-        logger_line(LOG_ERROR, &scope, "ledger.differs", "why=%s", LOG_TEXT(why));
+        LOG(LEDGER_DIFFERS, &scope, "why=%s", LOG_TEXT(why));
         duty_alert(c->env, 0, text);
     }
     (void)snprintf(c->trouble, sizeof c->trouble, "%s", why);

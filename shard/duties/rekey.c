@@ -44,7 +44,7 @@ void rekey_stop(struct rekey *r)
 static void try_again(struct rekey *r, const char *why)
 {
     struct log_scope scope = duty_scope(r->env);
-    logger_line(LOG_WARN, &scope, "key.retry", "why=%s tries=%u", LOG_TEXT(why), ++r->tries);
+    LOG(KEY_RETRY, &scope, "why=%s tries=%u", LOG_TEXT(why), ++r->tries);
     loop_after(r->env->loop, &r->timer, duty_backoff_ms(r->env, r->tries));
 }
 

@@ -48,7 +48,7 @@ static void look_later(struct retention *r)
 static void try_again(struct retention *r, const char *why)
 {
     struct log_scope scope = duty_scope(r->env);
-    logger_line(LOG_WARN, &scope, "retention.retry", "why=%s tries=%u", LOG_TEXT(why), ++r->tries);
+    LOG(RETENTION_RETRY, &scope, "why=%s tries=%u", LOG_TEXT(why), ++r->tries);
     loop_after(r->env->loop, &r->timer, duty_backoff_ms(r->env, r->tries));
 }
 

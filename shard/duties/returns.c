@@ -44,7 +44,7 @@ void returns_stop(struct returns *r)
 static void try_again(struct returns *r, const char *why)
 {
     struct log_scope scope = duty_scope(r->env);
-    logger_line(LOG_WARN, &scope, "returns.retry", "why=%s tries=%u", LOG_TEXT(why), ++r->tries);
+    LOG(RETURNS_RETRY, &scope, "why=%s tries=%u", LOG_TEXT(why), ++r->tries);
     loop_after(r->env->loop, &r->timer, duty_backoff_ms(r->env, r->tries));
 }
 

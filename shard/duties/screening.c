@@ -80,7 +80,7 @@ static void fail(struct screening *s, const char *why)
     struct log_scope scope = duty_scope(s->env);
     s->tries++;
     s->ask_ms = loop_now_ms(s->env->loop) + pause_ms(s);
-    logger_line(LOG_WARN, &scope, "screening.retry", "why=%s tries=%u", LOG_TEXT(why), s->tries);
+    LOG(SCREENING_RETRY, &scope, "why=%s tries=%u", LOG_TEXT(why), s->tries);
 }
 
 /* --- Decisions ---------------------------------------------------------------------------------- */
@@ -102,8 +102,8 @@ static void on_decided(void *owner, enum sg_err err, const struct command_result
     struct log_scope scope = duty_scope(s->env);
     s->has_failed = false;
     s->refusals++;
-    logger_line(LOG_WARN, &scope, "screening.retry", "why=%s tries=%u",
-                LOG_TEXT("the decisions could not be noted"), s->refusals);
+    LOG(SCREENING_RETRY, &scope, "why=%s tries=%u", LOG_TEXT("the decisions could not be noted"),
+        s->refusals);
     loop_after(s->env->loop, &s->timer, duty_backoff_ms(s->env, s->refusals));
 }
 

@@ -100,7 +100,7 @@ static void retry_later(struct sealing *s, const char *why)
     s->tries++;
     forget_further(s);
     s->walk = (struct member_walk){.after = 0}; /* Whatever it was, it is judged anew. */
-    logger_line(LOG_WARN, &scope, "file.seal-retry", "why=%s tries=%u", LOG_TEXT(why), s->tries);
+    LOG(FILE_SEAL_RETRY, &scope, "why=%s tries=%u", LOG_TEXT(why), s->tries);
     loop_after(s->env->loop, &s->timer, duty_backoff_ms(s->env, s->tries));
 }
 

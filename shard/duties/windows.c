@@ -221,7 +221,7 @@ static void retry_later(struct windows *w, const char *what, const char *why)
 {
     struct log_scope scope = duty_scope(w->env);
     w->tries++;
-    logger_line(LOG_WARN, &scope, "window.retry", "what=%s why=%s tries=%u", what, LOG_TEXT(why), w->tries);
+    LOG(WINDOW_RETRY, &scope, "what=%s why=%s tries=%u", what, LOG_TEXT(why), w->tries);
     if (w->tries == WINDOW_ALERT_TRIES) {
         char text[320];
         (void)snprintf(text, sizeof text, "windows can't be closed at their time: %s", why);

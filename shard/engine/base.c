@@ -26,7 +26,7 @@ void group_fail(struct group *g, enum sg_err err, const char *fmt, ...)
     g->stopped = true;
     g->why = mem_strdup(why);
     g->failed = err;
-    logger_line(LOG_ERROR, &g->scope, "group.failed", "err=%s why=%s", sg_err_name(err), LOG_TEXT(why));
+    LOG(GROUP_FAILED, &g->scope, "err=%s why=%s", sg_err_name(err), LOG_TEXT(why));
     group_later(g);
 }
 

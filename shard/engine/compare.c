@@ -331,8 +331,7 @@ static void recv_answer(struct group *g, uint64_t from, const struct message_com
         update_undecided(g);
     } else {
         if (!c->differs) {
-            logger_line(LOG_ERROR, &g->scope, "replica.differs", "node=%" PRIu64 " index=%" PRIu64, from,
-                        m->index);
+            LOG(REPLICA_DIFFERS, &g->scope, "node=%" PRIu64 " index=%" PRIu64, from, m->index);
         }
         c->differs = true;
         judge(g, p);

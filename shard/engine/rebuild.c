@@ -94,8 +94,8 @@ static void begin(struct group *g)
     r->since_ms = loop_now_ms(g->o.loop);
     r->timer.run = timer_run_rebuild;
     r->is_new = strcmp(r->why, JOIN_WHY) == 0;
-    logger_line(r->is_new ? LOG_INFO : LOG_ERROR, &g->scope, "replica.rebuilding", "index=%" PRIu64 " why=%s",
-                g->ran, LOG_TEXT(r->why));
+    LOG_AT(r->is_new ? LOG_INFO : LOG_ERROR, REPLICA_REBUILDING, &g->scope, "index=%" PRIu64 " why=%s",
+           g->ran, LOG_TEXT(r->why));
     /* A disk that spoils what it has just got must not keep the leader busy. */
     bool is_again = r->count > 0 && r->since_ms - r->ended_ms < REBUILD_AGAIN_MS;
     r->ask_from_ms = is_again ? r->since_ms + REBUILD_AGAIN_MS : 0;
@@ -156,8 +156,7 @@ void rebuild_end(struct group *g)
     r->count++;
     r->ended_ms = loop_now_ms(g->o.loop);
     loop_cancel(g->o.loop, &r->timer);
-    logger_line(LOG_INFO, &g->scope, "replica.rebuilt", "index=%" PRIu64 " ms=%" PRIu64, g->applied,
-                r->ended_ms - r->since_ms);
+    LOG(REPLICA_REBUILT, &g->scope, "index=%" PRIu64 " ms=%" PRIu64, g->applied, r->ended_ms - r->since_ms);
     mem_free(r->why);
     r->why = NULL;
 }

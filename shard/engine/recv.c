@@ -257,7 +257,7 @@ static void recv_rows_wanted(struct group *g, uint64_t from, uint64_t index, boo
         raft_transferee(&g->raft) == 0) {
         struct event e = {.raft.type = RAFT_TRANSFER};
         e.raft.transfer.server_id = successor;
-        logger_line(LOG_INFO, &g->scope, "replica.new_term", "for=%" PRIu64 " index=%" PRIu64, from, index);
+        LOG(REPLICA_NEW_TERM, &g->scope, "for=%" PRIu64 " index=%" PRIu64, from, index);
         (void)turn_step(g, &e); /* Refused: it asks again. */
     }
 }
@@ -268,7 +268,7 @@ void group_receive(struct group *g, uint64_t from, const struct message *m)
         return;
     }
     if (is_absurd(g, m)) {
-        logger_line(LOG_WARN, &g->scope, "message.absurd", "kind=%d from=%" PRIu64, (int)m->kind, from);
+        LOG(MESSAGE_ABSURD, &g->scope, "kind=%d from=%" PRIu64, (int)m->kind, from);
         return;
     }
     switch (m->kind) {
@@ -276,7 +276,7 @@ void group_receive(struct group *g, uint64_t from, const struct message *m)
         if (append_entries_is_sane(&m->append_entries)) {
             recv_append_entries(g, from, &m->append_entries);
         } else {
-            logger_line(LOG_WARN, &g->scope, "message.malformed", "kind=append_entries from=%" PRIu64, from);
+            LOG(MESSAGE_MALFORMED, &g->scope, "kind=append_entries from=%" PRIu64, from);
         }
         break;
     case MESSAGE_APPEND_ENTRIES_RESULT:

@@ -281,8 +281,8 @@ static void marks_done(struct writer_job *writer_job, enum sg_err err)
 static void marks_rewrite(struct group *g)
 {
     struct marks_job *job = mem_zalloc(1, sizeof(*job));
-    logger_line(LOG_ERROR, &g->scope, "replica.marks_rewritten", "vote=%" PRIu64 " mark=%" PRIu64,
-                (uint64_t)g->raft.voted_for, g->mark_index);
+    LOG(REPLICA_MARKS_REWRITTEN, &g->scope, "vote=%" PRIu64 " mark=%" PRIu64, (uint64_t)g->raft.voted_for,
+        g->mark_index);
     job->base.g = g;
     job->base.job.run = marks_run;
     job->base.job.done = marks_done;

@@ -200,8 +200,8 @@ static bool send_entries(struct group *g, struct held_message *held, size_t *roo
     if (err == SG_CORRUPT) {
         group_fail(g, err, "log entries behind %llu: %s", (unsigned long long)a->prev_log_index, kv_damage());
     } else if (err != SG_OK) { /* As if it was lost on its way: the peer will say what it lacks. */
-        logger_line(LOG_WARN, &g->scope, "log.unread", "behind=%llu err=%s",
-                    (unsigned long long)a->prev_log_index, sg_err_name(err));
+        LOG(LOG_UNREAD, &g->scope, "behind=%llu err=%s", (unsigned long long)a->prev_log_index,
+            sg_err_name(err));
     }
     return err != SG_OK || a->entries_count == 0 || held->pieces == APPEND_PIECES_MAX;
 }

@@ -117,8 +117,7 @@ static bool stage_append(struct group *g, uint64_t from, const struct message_sn
 {
     struct snapshot_stage *stage = g->stage;
     if (spool_append(stage->spool, c->data) != SG_OK) {
-        logger_line(LOG_WARN, &g->scope, "snapshot.refused", "from=%" PRIu64 " why=\"no room to stage it\"",
-                    from);
+        LOG(SNAPSHOT_REFUSED, &g->scope, "from=%" PRIu64 " why=\"no room to stage it\"", from);
         snapshot_recv_stop(g);
         send_ack(g, from, c, UINT64_MAX);
         return false;
@@ -130,8 +129,7 @@ static bool stage_append(struct group *g, uint64_t from, const struct message_sn
         return false;
     }
     if (snapshot_checksum(&stage->digester) != stage->head.checksum) {
-        logger_line(LOG_WARN, &g->scope, "snapshot.damaged", "from=%" PRIu64 " index=%" PRIu64, stage->from,
-                    stage->head.index);
+        LOG(SNAPSHOT_DAMAGED, &g->scope, "from=%" PRIu64 " index=%" PRIu64, stage->from, stage->head.index);
         snapshot_recv_stop(g);
         return false;
     }
@@ -160,7 +158,7 @@ static bool is_for_rows(struct group *g)
 bool snapshot_recv_chunk(struct group *g, uint64_t from, const struct message_snapshot_chunk *c)
 {
     if (!chunk_is_sane(c)) {
-        logger_line(LOG_WARN, &g->scope, "message.malformed", "kind=snapshot_chunk from=%" PRIu64, from);
+        LOG(MESSAGE_MALFORMED, &g->scope, "kind=snapshot_chunk from=%" PRIu64, from);
         return false;
     }
     if (!guard_g7_may_install(&g->raft) || g->rebuild.is_installing) {
@@ -189,8 +187,8 @@ bool snapshot_recv_chunk(struct group *g, uint64_t from, const struct message_sn
         }
         /* It is written twice, to the spool and then as rows. */
         if (g->o.kv->ops->free_bytes(g->o.kv->impl) / 2 < c->total_size) {
-            logger_line(LOG_WARN, &g->scope, "snapshot.refused",
-                        "from=%" PRIu64 " bytes=%" PRIu64 " why=\"no room for it\"", from, c->total_size);
+            LOG(SNAPSHOT_REFUSED, &g->scope, "from=%" PRIu64 " bytes=%" PRIu64 " why=\"no room for it\"",
+                from, c->total_size);
             send_ack(g, from, c, UINT64_MAX);
             return false;
         }
@@ -291,8 +289,8 @@ bool snapshot_recv_event(struct group *g, struct event *e)
     g->trimmed = job->head.index;
     g->log_bytes = 0;
     g->snapshots_installed++;
-    logger_line(LOG_INFO, &g->scope, "snapshot.installed", "index=%" PRIu64 " bytes=%" PRIu64,
-                job->head.index, job->head.total_size);
+    LOG(SNAPSHOT_INSTALLED, &g->scope, "index=%" PRIu64 " bytes=%" PRIu64, job->head.index,
+        job->head.total_size);
     e->raft.type = RAFT_PERSISTED_SNAPSHOT;
     e->raft.persisted_snapshot.metadata = job->metadata;
     e->raft.persisted_snapshot.last = true;

@@ -203,8 +203,8 @@ static void pump(struct snapshot_sender *s)
         mem_free(buffer);
     }
     if (err != SG_OK) {
-        logger_line(LOG_WARN, &s->g->scope, "snapshot.abandoned", "to=%llu err=%s",
-                    (unsigned long long)s->node, sg_err_name(err));
+        LOG(SNAPSHOT_ABANDONED, &s->g->scope, "to=%llu err=%s", (unsigned long long)s->node,
+            sg_err_name(err));
         sender_end(s);
         return;
     }
@@ -223,8 +223,7 @@ static void sender_timer(struct task *task)
         return;
     }
     if (s->spool == NULL || ++s->tries > SNAPSHOT_TRIES_MAX) {
-        logger_line(LOG_WARN, &s->g->scope, "snapshot.abandoned", "to=%llu err=timeout",
-                    (unsigned long long)s->node);
+        LOG(SNAPSHOT_ABANDONED, &s->g->scope, "to=%llu err=timeout", (unsigned long long)s->node);
         sender_end(s);
         return;
     }
@@ -245,13 +244,12 @@ static void sender_read_done(struct work *work)
         group_rows_lost(g, "%s", s->damage);
         sender_end(s);
     } else if (s->err != SG_OK) {
-        logger_line(LOG_WARN, &g->scope, "snapshot.abandoned", "to=%llu err=%s", (unsigned long long)s->node,
-                    sg_err_name(s->err));
+        LOG(SNAPSHOT_ABANDONED, &g->scope, "to=%llu err=%s", (unsigned long long)s->node,
+            sg_err_name(s->err));
         sender_end(s);
     } else {
-        logger_line(LOG_INFO, &g->scope, "snapshot.sending", "to=%llu index=%llu bytes=%llu",
-                    (unsigned long long)s->node, (unsigned long long)s->head.index,
-                    (unsigned long long)s->head.total_size);
+        LOG(SNAPSHOT_SENDING, &g->scope, "to=%llu index=%llu bytes=%llu", (unsigned long long)s->node,
+            (unsigned long long)s->head.index, (unsigned long long)s->head.total_size);
         pump(s);
     }
     group_job_end(g);
@@ -323,8 +321,8 @@ static void delivered(struct snapshot_sender *s)
 {
     struct group *g = s->g;
     g->snapshots_sent++;
-    logger_line(LOG_INFO, &g->scope, "snapshot.sent", "to=%llu index=%llu", (unsigned long long)s->node,
-                (unsigned long long)s->head.index);
+    LOG(SNAPSHOT_SENT, &g->scope, "to=%llu index=%llu", (unsigned long long)s->node,
+        (unsigned long long)s->head.index);
     if (s->rows_only) {
         sender_end(s);
         return;

@@ -44,7 +44,7 @@ static void follow_role(struct group *g, unsigned state, const struct role *befo
     }
     if (led && (!leads || is_new_term)) {
         g->scope.term = before->term;
-        logger_line(LOG_INFO, &g->scope, "leader.lost", "new_term=%llu", g->raft.current_term);
+        LOG(LEADER_LOST, &g->scope, "new_term=%llu", g->raft.current_term);
         g->ready_index = 0;
         while (g->waiting.head != NULL) {
             proposal_push(&g->lost, proposal_pop(&g->waiting));
@@ -59,10 +59,10 @@ static void follow_role(struct group *g, unsigned state, const struct role *befo
         g->elections++;
         g->scope.term = g->raft.current_term;
         if (g->lost_ms == 0) {
-            logger_line(LOG_INFO, &g->scope, "leader.elected", "index=%" PRIu64, g->last_index);
+            LOG(LEADER_ELECTED, &g->scope, "index=%" PRIu64, g->last_index);
         } else {
-            logger_line(LOG_INFO, &g->scope, "leader.elected", "index=%" PRIu64 " lost_ms=%" PRIu64,
-                        g->last_index, now_ms - g->lost_ms);
+            LOG(LEADER_ELECTED, &g->scope, "index=%" PRIu64 " lost_ms=%" PRIu64, g->last_index,
+                now_ms - g->lost_ms);
         }
     }
     /* Its leader has spoken to a follower, and so is awake; another leader wakes all that slept by this one. */

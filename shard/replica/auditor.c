@@ -64,7 +64,7 @@ static void fail(struct auditor *a, const char *why)
     struct log_scope scope = {.group = (uint32_t)a->o.group, .has_group = true};
     uint64_t wait_ms = (uint64_t)AUDIT_RETRY_MIN_MS << (a->tries < 8 ? a->tries : 8);
     if (a->tries++ == 0) {
-        logger_line(LOG_WARN, &scope, "audit.failed", "file=%s why=%s", a->name, LOG_TEXT(why));
+        LOG(AUDIT_FAILED, &scope, "file=%s why=%s", a->name, LOG_TEXT(why));
     }
     (void)snprintf(a->trouble, sizeof a->trouble, "%s", why);
     end(a);

@@ -271,8 +271,7 @@ static void leave_out(struct keeper *k, const struct keeping *f)
 {
     struct log_scope scope = {.group = (uint32_t)k->o.group, .has_group = true};
     if (!k->is_keyless) {
-        logger_line(
-            LOG_WARN, &scope, "file.left_out",
+        LOG(FILE_LEFT_OUT, &scope,
             "file=%" PRIu64 " files=%" PRIu64 " why=\"this node lacks the key that payments are "
             "encrypted with\" remedy=\"give it the key-encryption key: key_file in its configuration\"",
             f->file, f->missing);
@@ -387,9 +386,9 @@ static void fetch_next(struct keeper *k)
     }
     f->said = f->file;
     struct log_scope scope = {.group = (uint32_t)k->o.group, .has_group = true};
-    logger_line(LOG_ERROR, &scope, "file.not_kept",
-                "file=%" PRIu64 " why=%s remedy=\"start a node that has it: the other replicas were asked\"",
-                f->file, LOG_TEXT(f->why));
+    LOG(FILE_NOT_KEPT, &scope,
+        "file=%" PRIu64 " why=%s remedy=\"start a node that has it: the other replicas were asked\"", f->file,
+        LOG_TEXT(f->why));
 }
 
 static void fetch_run(struct task *task)

@@ -90,7 +90,7 @@ static enum sg_err note_leader(struct apply *a)
         return SG_OK;
     }
     a->counters.term = a->term;
-    return apply_event(a, "leader.changed", a->command->node,
+    return apply_event(a, EVENT_LEADER_CHANGED, a->command->node,
                        EVENT_FIELDS(event_span("by", a->command->node), event_number("term", a->term)));
 }
 

@@ -254,8 +254,8 @@ void upload_retry(struct upload *u, enum upload_step next, const char *why)
     struct log_scope scope = duty_scope(e);
     (void)snprintf(u->last_error, sizeof u->last_error, "%s", why);
     u->tries++;
-    logger_line(LOG_WARN, &scope, "upload.retry", "file=%" PRIu64 " step=%s tries=%u why=%s", u->file,
-                upload_step_name(u->step), u->tries, LOG_TEXT(u->last_error));
+    LOG(UPLOAD_RETRY, &scope, "file=%" PRIu64 " step=%s tries=%u why=%s", u->file, upload_step_name(u->step),
+        u->tries, LOG_TEXT(u->last_error));
     bool is_time = u->tries >= UPLOAD_ALERT_TRIES || u->file == 0;
     if (is_time && !u->alerted) {
         char text[BANK_TEXT_SIZE + 64];
@@ -554,7 +554,7 @@ void uploads_look(struct uploads *us)
     if (err != SG_OK) {
         struct log_scope scope = duty_scope(us->env);
         duty_judge(us->env, err, kv_damage());
-        logger_line(LOG_ERROR, &scope, "upload.unreadable", "why=%s", LOG_TEXT(sg_err_text(err)));
+        LOG(UPLOAD_UNREADABLE, &scope, "why=%s", LOG_TEXT(sg_err_text(err)));
     }
     upload_ways_open(us);
     for (struct upload_way *w = us->ways; w != NULL; w = w->next) {

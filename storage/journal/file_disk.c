@@ -29,8 +29,8 @@ struct file_disk {
 static enum sg_err failed(const struct file_disk *f, const char *op)
 {
     char text[128];
-    logger_line(LOG_ERROR, NULL, "journal.failed", "file=%s op=%s error=%s", LOG_TEXT(f->path), op,
-                LOG_TEXT(strerror_r(errno, text, sizeof(text))));
+    LOG(JOURNAL_FAILED, NULL, "file=%s op=%s error=%s", LOG_TEXT(f->path), op,
+        LOG_TEXT(strerror_r(errno, text, sizeof(text))));
     return SG_IO;
 }
 
@@ -115,7 +115,7 @@ static enum sg_err file_flush(void *impl)
         return failed(f, "flush");
     }
     if (!is_in_place(f)) {
-        logger_line(LOG_ERROR, NULL, "journal.lost", "file=%s", LOG_TEXT(f->path));
+        LOG(JOURNAL_LOST, NULL, "file=%s", LOG_TEXT(f->path));
         return SG_IO;
     }
     return SG_OK;

@@ -75,8 +75,7 @@ static enum sg_err read_error(struct lmdb_store *s, const char *op, int rc)
     if (rc == MDB_NOTFOUND) {
         return SG_NOTFOUND;
     }
-    logger_line(LOG_ERROR, NULL, "store.failed", "store=%s op=%s error=%s", s->name, op,
-                LOG_TEXT(mdb_strerror(rc)));
+    LOG(STORE_FAILED, NULL, "store=%s op=%s error=%s", s->name, op, LOG_TEXT(mdb_strerror(rc)));
     return suspect_by(s, rc) ? SG_CORRUPT : SG_IO;
 }
 
@@ -102,8 +101,7 @@ static int not_found_in(struct kv_txn *txn, enum kv_table table)
 static enum sg_err write_error(struct lmdb_store *s, const char *op, int rc)
 {
     (void)suspect_by(s, rc); /* The same to who writes. */
-    logger_line(LOG_ERROR, NULL, "store.failed", "store=%s op=%s error=%s", s->name, op,
-                LOG_TEXT(mdb_strerror(rc)));
+    LOG(STORE_FAILED, NULL, "store=%s op=%s error=%s", s->name, op, LOG_TEXT(mdb_strerror(rc)));
     return SG_IO;
 }
 
@@ -133,10 +131,9 @@ static void check_readers(struct lmdb_store *s)
     int dead = 0;
     int rc = mdb_reader_check(s->env, &dead);
     if (rc != 0) {
-        logger_line(LOG_WARN, NULL, "store.reader_check_failed", "store=%s error=%s", s->name,
-                    LOG_TEXT(mdb_strerror(rc)));
+        LOG(STORE_READER_CHECK_FAILED, NULL, "store=%s error=%s", s->name, LOG_TEXT(mdb_strerror(rc)));
     } else if (dead > 0) {
-        logger_line(LOG_INFO, NULL, "store.dead_readers_cleared", "store=%s count=%d", s->name, dead);
+        LOG(STORE_DEAD_READERS_CLEARED, NULL, "store=%s count=%d", s->name, dead);
     }
 }
 
@@ -299,7 +296,7 @@ static enum sg_err commit_result(struct lmdb_store *s)
     if (lmdb_is_in_place(s)) {
         return SG_OK;
     }
-    logger_line(LOG_ERROR, NULL, "store.lost", "store=%s path=%s", s->name, LOG_TEXT(s->data_path));
+    LOG(STORE_LOST, NULL, "store=%s path=%s", s->name, LOG_TEXT(s->data_path));
     return SG_IO;
 }
 

@@ -23,8 +23,7 @@
 static void on_assert(MDB_env *env, const char *message)
 {
     struct lmdb_store *s = mdb_env_get_userctx(env);
-    logger_line(LOG_ERROR, NULL, "store.damaged", "store=%s dir=%s assertion=%s", s->name, LOG_TEXT(s->dir),
-                LOG_TEXT(message));
+    LOG(STORE_DAMAGED, NULL, "store=%s dir=%s assertion=%s", s->name, LOG_TEXT(s->dir), LOG_TEXT(message));
     lmdb_suspect(&s->place);
 }
 
@@ -98,8 +97,8 @@ static int extend_short_file(struct lmdb_store *s)
         return 0;
     }
     /* Also so, and harmless, when the last pages were freed before they were written. */
-    logger_line(LOG_WARN, NULL, "store.short_file", "store=%s size_bytes=%lld expected_bytes=%lld", s->name,
-                (long long)st.st_size, (long long)size);
+    LOG(STORE_SHORT_FILE, NULL, "store=%s size_bytes=%lld expected_bytes=%lld", s->name,
+        (long long)st.st_size, (long long)size);
     return ftruncate(fd, size) == 0 ? 0 : errno;
 }
 

@@ -90,10 +90,10 @@ static void daemon_renew_certificates(struct daemon *d)
             http_identity(d->http, d->certificates.clients);
         }
         node_certificate(d->node, tls_identity_expires_s(d->certificates.nodes), "");
-        logger_line(LOG_INFO, &scope, "tls.renewed", "cert=%s", LOG_TEXT(d->config->tls.cert));
+        LOG(TLS_RENEWED, &scope, "cert=%s", LOG_TEXT(d->config->tls.cert));
     } else if (err != SG_EXISTS) {
         node_certificate(d->node, tls_identity_expires_s(d->certificates.nodes), why);
-        logger_line(LOG_WARN, &scope, "tls.not_renewed", "why=%s", LOG_TEXT(why));
+        LOG(TLS_NOT_RENEWED, &scope, "why=%s", LOG_TEXT(why));
     }
 }
 
@@ -117,7 +117,7 @@ static void daemon_watch_certificates(struct daemon *d)
 static bool failed(const struct daemon *d, const char *what, const char *why)
 {
     struct log_scope scope = {.node = d->config->node};
-    logger_line(LOG_ERROR, &scope, "daemon.failed", "what=%s why=%s", LOG_TEXT(what), LOG_TEXT(why));
+    LOG(DAEMON_FAILED, &scope, "what=%s why=%s", LOG_TEXT(what), LOG_TEXT(why));
     if (d->host != NULL) {
         d->host->refused(d->host->impl, what, why);
     }
@@ -178,7 +178,7 @@ static void give_up_run(struct task *t)
 {
     struct daemon_lane *l = CONTAINER_OF(t, struct daemon_lane, give_up);
     struct log_scope scope = {.node = l->daemon->config->node};
-    logger_line(LOG_WARN, &scope, "daemon.ends_early", "waited_ms=%d", LEAVE_MAX_MS);
+    LOG(DAEMON_ENDS_EARLY, &scope, "waited_ms=%d", LEAVE_MAX_MS);
     _exit(EXIT_SUCCESS);
 }
 
@@ -200,7 +200,7 @@ static void on_signal(void *impl, int signo)
         return;
     }
     struct log_scope scope = {.node = d->config->node};
-    logger_line(LOG_INFO, &scope, "daemon.signal", "signal=%d", signo);
+    LOG(DAEMON_SIGNAL, &scope, "signal=%d", signo);
     notify_stopping(&d->notify);
     for (size_t i = 0; i < d->lanes_count && d->lanes[i].give_up.run == NULL; i++) {
         d->lanes[i].give_up.run = give_up_arm;
@@ -360,8 +360,8 @@ static void tell_unused_lanes(const struct daemon *d)
     for (size_t i = d->lanes_count; i < LANES_MAX; i++) {
         (void)snprintf(path, sizeof path, "%s/lane-%zu", d->config->data_dir, i);
         if (access(path, F_OK) == 0) {
-            logger_line(LOG_WARN, &scope, "lane.unused",
-                        "dir=%s remedy=\"remove it: it is left of a start with more lanes\"", LOG_TEXT(path));
+            LOG(LANE_UNUSED, &scope, "dir=%s remedy=\"remove it: it is left of a start with more lanes\"",
+                LOG_TEXT(path));
         }
     }
 }

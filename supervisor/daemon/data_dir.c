@@ -42,8 +42,7 @@ bool data_dir_is_private(const char *dir, const char *node, char *why, size_t wh
         return false;
     }
     if ((st.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
-        logger_line(LOG_WARN, &scope, "daemon.data_dir_open", "dir=%s mode=%03o", LOG_TEXT(dir),
-                    (unsigned)st.st_mode & 0777u);
+        LOG(DAEMON_DATA_DIR_OPEN, &scope, "dir=%s mode=%03o", LOG_TEXT(dir), (unsigned)st.st_mode & 0777u);
     }
     return true;
 }

@@ -17,7 +17,6 @@ size_t descriptors_for_clients(const char *node)
                       ? (size_t)r.rlim_cur - DESCRIPTORS_KEPT - CLIENT_CONNECTIONS_TOLD_MAX
                       : 0;
     left = left > CLIENT_CONNECTIONS_MIN ? left : CLIENT_CONNECTIONS_MIN;
-    logger_line(LOG_WARN, &scope, "daemon.few_descriptors", "limit=%llu clients=%zu",
-                (unsigned long long)r.rlim_cur, left);
+    LOG(DAEMON_FEW_DESCRIPTORS, &scope, "limit=%llu clients=%zu", (unsigned long long)r.rlim_cur, left);
     return left;
 }

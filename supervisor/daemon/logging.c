@@ -68,10 +68,9 @@ void logging_renew(void)
     char why[640];
 
     if (node_config_load(logging.config->path, &config, why, sizeof why) != SG_OK) {
-        logger_line(LOG_WARN, &s, "log.unchanged", "why=%s", LOG_TEXT(why));
+        LOG(LOG_UNCHANGED, &s, "why=%s", LOG_TEXT(why));
         return;
     }
     take(&config.log);
-    logger_line(LOG_INFO, &s, "log.renewed", "format=%s parts=%zu", config.log.is_json ? "json" : "text",
-                config.log.parts_count);
+    LOG(LOG_RENEWED, &s, "format=%s parts=%zu", config.log.is_json ? "json" : "text", config.log.parts_count);
 }

@@ -221,8 +221,7 @@ static void on_down(struct stream *stream, const char *why)
     if (!c->was_up && why[0] != '\0' && (s->told_ms == 0 || now_ms - s->told_ms >= 1000)) {
         const struct log_scope scope = {.node = s->options.name};
         s->told_ms = now_ms;
-        logger_line(LOG_WARN, &scope, "client.refused", "certificate=%s why=%s",
-                    LOG_TEXT(stream_peer(stream)), LOG_TEXT(why));
+        LOG(CLIENT_REFUSED, &scope, "certificate=%s why=%s", LOG_TEXT(stream_peer(stream)), LOG_TEXT(why));
     }
     client_untell(c);
     c->server->connections--;
@@ -408,9 +407,8 @@ static void relieve(struct server *s)
         CHECK(most != NULL);
         if (s->greedy_ms == 0 || now_ms - s->greedy_ms >= 1000) {
             s->greedy_ms = now_ms;
-            logger_line(LOG_WARN, &scope, "client.closed", "who=%s from=%s unsent=%zu",
-                        LOG_TEXT(stream_peer(most->stream)), LOG_TEXT(stream_host(most->stream)),
-                        stream_unsent_bytes(most->stream));
+            LOG(CLIENT_CLOSED, &scope, "who=%s from=%s unsent=%zu", LOG_TEXT(stream_peer(most->stream)),
+                LOG_TEXT(stream_host(most->stream)), stream_unsent_bytes(most->stream));
         }
         stream_close(most->stream, "");
     }

@@ -195,18 +195,18 @@ static enum sg_err mend(const struct lmdb_options *options, const struct names *
         err = SG_CORRUPT;
     }
     if (err == SG_UNKNOWN) { /* Opened as it is, what is missing reads as damage. */
-        logger_line(LOG_ERROR, &scope, "store.damaged", "store=%s why=%s", options->name, LOG_TEXT(damage));
+        LOG(STORE_DAMAGED, &scope, "store=%s why=%s", options->name, LOG_TEXT(damage));
         err = SG_OK;
     }
     if (err == SG_CORRUPT) {
-        logger_line(LOG_ERROR, &scope, "store.damaged", "store=%s why=%s", options->name, LOG_TEXT(damage));
+        LOG(STORE_DAMAGED, &scope, "store=%s why=%s", options->name, LOG_TEXT(damage));
         err = make_new(names, options, &pages, damage, &groups_count, why, why_size);
         if (err == SG_OK) {
             err = exchange(options->dir, names, why, why_size);
         }
         if (err == SG_OK) {
-            logger_line(LOG_WARN, &scope, "store.made_anew", "store=%s groups=%zu old=%s", options->name,
-                        groups_count, LOG_TEXT(names->old));
+            LOG(STORE_MADE_ANEW, &scope, "store=%s groups=%zu old=%s", options->name, groups_count,
+                LOG_TEXT(names->old));
         }
     }
     lmdb_pages_close(&pages);

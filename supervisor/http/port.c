@@ -172,8 +172,8 @@ static void tell_refused(struct http_port *p, const struct line *l)
     uint64_t now = now_ms(p);
     if (l->tls != NULL && tls_why(l->tls)[0] != '\0' && (p->told_ms == 0 || now - p->told_ms >= 1000)) {
         p->told_ms = now;
-        logger_line(LOG_WARN, &scope, "http.refused", "from=%s certificate=%s why=%s", LOG_TEXT(l->host),
-                    LOG_TEXT(tls_peer(l->tls)), LOG_TEXT(tls_why(l->tls)));
+        LOG(HTTP_REFUSED, &scope, "from=%s certificate=%s why=%s", LOG_TEXT(l->host),
+            LOG_TEXT(tls_peer(l->tls)), LOG_TEXT(tls_why(l->tls)));
     }
 }
 

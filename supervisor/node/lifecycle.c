@@ -33,7 +33,7 @@ void node_run(struct node *n)
         node_fatal(n, err, why);
         return;
     }
-    logger_line(LOG_INFO, &scope, "node.running", "groups=%zu", n->lanes[0].slots_count);
+    LOG(NODE_RUNNING, &scope, "groups=%zu", n->lanes[0].slots_count);
     members_tick(n);
 }
 
@@ -46,7 +46,7 @@ static void drained_run(struct task *t)
     if (++n->lanes_drained < n->options.lanes_count) {
         return;
     }
-    logger_line(LOG_INFO, &scope, "node.left", " ");
+    LOG(NODE_LEFT, &scope, " ");
     n->options.on_left(n->options.impl);
 }
 
@@ -97,7 +97,7 @@ void node_leave(struct node *n)
     if (n->state == NODE_LEAVING || n->state == NODE_LEFT) {
         return;
     }
-    logger_line(LOG_INFO, &scope, "node.leaving", "state=%s", node_state_name(n->state));
+    LOG(NODE_LEAVING, &scope, "state=%s", node_state_name(n->state));
     n->state = NODE_LEAVING;
     members_tick(n); /* So that nobody hands leadership to this node meanwhile. */
     for (size_t i = 0; i < n->options.lanes_count; i++) {

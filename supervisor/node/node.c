@@ -217,8 +217,8 @@ static void heartbeat_run(struct task *t)
 void node_start(struct node *n)
 {
     struct log_scope scope = node_scope(n);
-    logger_line(LOG_INFO, &scope, "node.starting", "cluster=%s lanes=%zu formed=%s", n->cluster,
-                n->options.lanes_count, n->formed ? "yes" : "no");
+    LOG(NODE_STARTING, &scope, "cluster=%s lanes=%zu formed=%s", n->cluster, n->options.lanes_count,
+        n->formed ? "yes" : "no");
     if (n->formed) {
         node_run(n);
     }
@@ -336,7 +336,7 @@ static void frame_dropped(struct node *n, enum sg_err err, size_t size)
     uint64_t now = loop_now_ms(n->lanes[0].loop);
     if (n->dropped_logged_ms == 0 || now - n->dropped_logged_ms >= 1000) {
         n->dropped_logged_ms = now;
-        logger_line(LOG_WARN, &scope, "frame.dropped", "err=%s bytes=%zu", sg_err_name(err), size);
+        LOG(FRAME_DROPPED, &scope, "err=%s bytes=%zu", sg_err_name(err), size);
     }
 }
 
@@ -455,7 +455,7 @@ void node_peer_up(struct node *n, uint64_t peer)
 {
     struct log_scope scope = node_scope(n);
     if (is_other_member(n, peer)) {
-        logger_line(LOG_INFO, &scope, "peer.up", "peer=%s", n->founders[peer - 1].name);
+        LOG(PEER_UP, &scope, "peer=%s", n->founders[peer - 1].name);
         n->members[peer - 1].is_linked = true;
         forming_greet(n, &n->members[peer - 1], true);
         members_greet(n, peer);
@@ -466,7 +466,7 @@ void node_peer_down(struct node *n, uint64_t peer)
 {
     struct log_scope scope = node_scope(n);
     if (is_other_member(n, peer)) {
-        logger_line(LOG_INFO, &scope, "peer.down", "peer=%s", n->founders[peer - 1].name);
+        LOG(PEER_DOWN, &scope, "peer=%s", n->founders[peer - 1].name);
         members_peer_down(n, peer);
         forming_peer_down(n, &n->members[peer - 1]);
         node_lanes_tell(n, peer, lane_peer_down);

@@ -244,9 +244,9 @@ static void peers_reach(void *impl, uint64_t node, const char *name, const char 
         atomic_fetch_add(&p->members_count, 1); /* Whatever became of it: peers_close() closes it. */
     }
     if (err == SG_OK) {
-        logger_line(LOG_INFO, &scope, "peer.address", "peer=%s address=%s", name, LOG_TEXT(address));
+        LOG(PEER_ADDRESS, &scope, "peer=%s address=%s", name, LOG_TEXT(address));
     } else {
-        logger_line(LOG_ERROR, &scope, "peer.no_address", "peer=%s why=%s", name, LOG_TEXT(why));
+        LOG(PEER_NO_ADDRESS, &scope, "peer=%s why=%s", name, LOG_TEXT(why));
     }
 }
 

@@ -49,14 +49,14 @@ void peers_unresolved(struct peers_peer *m, const char *why)
 {
     const struct log_scope scope = {.node = m->peers->name};
     if (!atomic_exchange(&m->is_unresolved, true)) {
-        logger_line(LOG_ERROR, &scope, "peer.no_address", "peer=%s why=%s", m->name, LOG_TEXT(why));
+        LOG(PEER_NO_ADDRESS, &scope, "peer=%s why=%s", m->name, LOG_TEXT(why));
     }
 }
 
 void peers_no_tls(const struct peers_peer *m, const char *why)
 {
     const struct log_scope scope = {.node = m->peers->name};
-    logger_line(LOG_WARN, &scope, "peer.no_tls", "peer=%s why=%s", m->name, LOG_TEXT(why));
+    LOG(PEER_NO_TLS, &scope, "peer=%s why=%s", m->name, LOG_TEXT(why));
 }
 
 /* --- Events for the loop ----------------------------------------------------------- */

@@ -41,8 +41,7 @@ void peers_refused(struct peers *p, const char *certificate, const char *why)
     /* Anybody can connect, and again. */
     if ((told_ms == 0 || now_ms >= told_ms + TELL_EVERY_MS) &&
         atomic_compare_exchange_strong(&p->told_ms, &told_ms, now_ms)) {
-        logger_line(LOG_WARN, &scope, "peer.refused_tls", "certificate=%s why=%s", LOG_TEXT(certificate),
-                    LOG_TEXT(why));
+        LOG(PEER_REFUSED_TLS, &scope, "certificate=%s why=%s", LOG_TEXT(certificate), LOG_TEXT(why));
     }
 }
 

@@ -131,3 +131,21 @@ bool call_flag(const struct call *c, const char *name)
 {
     return request_flag(&c->request, name);
 }
+
+uint64_t verb_file_number(struct call *c, struct lane_slot *s)
+{
+    struct call_view v;
+    uint64_t number = 0;
+
+    if (!call_view_init(c, &v, s->lane, s->group)) {
+        return 0;
+    }
+    if (call_view_begin(&v) == SG_OK) {
+        number = view_file_number(&v.view, request_arg(&c->request, "file"));
+        call_view_end(&v);
+    }
+    if (number == 0) {
+        call_fail(c, v.view.err, "%s", v.view.why);
+    }
+    return number;
+}

@@ -18,6 +18,8 @@ json_t *texts_json(const struct span *texts, size_t count);
 json_t *lines_json(struct span text);
 /* What plan_compare() found: of each change a list of lines, empty for what is new. */
 json_t *plan_differences(const struct catalog_plan *plan);
+/* The answer about c->exec.plan, as a new reference. */
+json_t *plan_json(const struct call *c, bool applied, uint64_t version);
 /* A view on a group of a lane, for a call.
  *
  *   call_view_init(), on the lane; false: the call has been answered
@@ -45,6 +47,8 @@ void steering_text(const struct steering_settings *s, const char *what, char *te
 void steering_attention(const struct node *n, struct symptoms *list);
 /* A decimal argument; fallback when absent. false: malformed, the call has been answered. */
 bool call_number(struct call *c, const char *name, uint64_t fallback, uint64_t *out);
+/* The number of the file that the request names; 0: the call has been answered. */
+uint64_t verb_file_number(struct call *c, struct lane_slot *s);
 /* "true" or absent. */
 bool call_flag(const struct call *c, const char *name);
 

@@ -122,8 +122,6 @@ MUST_USE bool dishonor_refuses(struct call *c);
 /* --- verbs_requeue.c --------------------------------------------------------------- */
 /* files requeue as a command. false: the call has been answered. */
 MUST_USE bool requeue_fill(struct call *c, struct lane_slot *s, struct command *out);
-/* The number of the file that the request names; 0: the call has been answered. */
-uint64_t verb_file_number(struct call *c, struct lane_slot *s);
 /* --- verbs_inbound.c --------------------------------------------------------------- */
 /* inbound put and retry as a command. false: the call has been answered. */
 MUST_USE bool inbound_fill(struct call *c, struct lane_slot *s, struct command *out);

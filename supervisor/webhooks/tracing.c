@@ -102,10 +102,10 @@ static void tell_outcome(struct tracing *t, const struct http_reply *r)
     if (!is_taken && !t->is_failing) {
         char why[64];
         (void)snprintf(why, sizeof why, "it answers with status %u", r->status);
-        logger_line(LOG_WARN, &scope, "traces.failed", "url=%s why=%s", LOG_TEXT(t->options.url),
-                    LOG_TEXT(r->status == 0 ? r->why : why));
+        LOG(TRACES_FAILED, &scope, "url=%s why=%s", LOG_TEXT(t->options.url),
+            LOG_TEXT(r->status == 0 ? r->why : why));
     } else if (is_taken && t->is_failing) {
-        logger_line(LOG_INFO, &scope, "traces.sent", "url=%s", LOG_TEXT(t->options.url));
+        LOG(TRACES_SENT, &scope, "url=%s", LOG_TEXT(t->options.url));
     }
     t->is_failing = !is_taken;
 }
@@ -174,7 +174,7 @@ static void look_run(struct task *task)
     (void)pthread_mutex_unlock(&t->lock);
     if (lost > 0) {
         const struct log_scope scope = {.node = t->options.node};
-        logger_line(LOG_WARN, &scope, "traces.lost", "steps=%" PRIu64, lost);
+        LOG(TRACES_LOST, &scope, "steps=%" PRIu64, lost);
     }
     if (t->sent == NULL) {
         loop_after(t->loop, task, TRACES_EVERY_MS);

@@ -136,7 +136,7 @@ static enum sg_err taken(struct apply *a, struct hook_row *row)
         row->why = SPAN_NONE;
     }
     enum sg_err err = put(a, row);
-    return err == SG_OK && has_recovered ? apply_event(a, "webhook.recovered", row->name,
+    return err == SG_OK && has_recovered ? apply_event(a, EVENT_WEBHOOK_RECOVERED, row->name,
                                                        EVENT_FIELDS(event_number("last", row->cursor)))
                                          : err;
 }
@@ -150,7 +150,7 @@ static enum sg_err failing(struct apply *a, struct hook_row *row, struct span re
     row->why = reason;
     enum sg_err err = put(a, row);
     return err == SG_OK
-               ? apply_event(a, "webhook.failing", row->name, EVENT_FIELDS(event_span("reason", reason)))
+               ? apply_event(a, EVENT_WEBHOOK_FAILING, row->name, EVENT_FIELDS(event_span("reason", reason)))
                : err;
 }
 
@@ -165,7 +165,7 @@ static enum sg_err given_up(struct apply *a, struct hook_row *row, struct span r
     row->cursor = c->hook.to;
     row->why = reason;
     enum sg_err err = put(a, row);
-    return err == SG_OK && is_first ? apply_event(a, "webhook.given_up", row->name,
+    return err == SG_OK && is_first ? apply_event(a, EVENT_WEBHOOK_GIVEN_UP, row->name,
                                                   EVENT_FIELDS(event_number("first", row->lost_first),
                                                                event_span("reason", reason)))
                                     : err;
@@ -182,7 +182,7 @@ static enum sg_err reset(struct apply *a, struct hook_row *row, struct span reas
     *row = (struct hook_row){
         .name = row->name, .cursor = to, .taken_count = row->taken_count, .taken_ms = row->taken_ms};
     enum sg_err err = put(a, row);
-    return err == SG_OK ? apply_event(a, "webhook.reset", row->name,
+    return err == SG_OK ? apply_event(a, EVENT_WEBHOOK_RESET, row->name,
                                       EVENT_FIELDS(event_number("first", to + 1),
                                                    event_span("reason", reason), event_span("by", c->by)))
                         : err;

@@ -17,6 +17,7 @@ enum sg_err apply_level(struct apply *a)
         return apply_same(a, "this shard stands at level %u", level);
     }
     a->counters.level = to;
-    return apply_event(a, "level.changed", span_str(aba_text((struct aba){(uint32_t)a->rows->group}, aba)),
+    return apply_event(a, EVENT_LEVEL_CHANGED,
+                       span_str(aba_text((struct aba){(uint32_t)a->rows->group}, aba)),
                        EVENT_FIELDS(event_number("level", to)));
 }

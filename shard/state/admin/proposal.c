@@ -138,7 +138,7 @@ enum sg_err apply_propose(struct apply *a)
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "proposal.made", number_text(a, row.number),
+    return apply_event(a, EVENT_PROPOSAL_MADE, number_text(a, row.number),
                        EVENT_FIELDS(event_span("by", c->by),
                                     event_text("verb", request_kind_name((enum request_kind)row.verb))));
 }
@@ -185,8 +185,8 @@ static enum sg_err end(struct apply *a, struct proposal_row *row, enum proposal_
     if (err != SG_OK) {
         return err;
     }
-    return state == PROPOSAL_APPROVED ? apply_event(a, "proposal.approved", subject, fields, 2)
-                                      : apply_event(a, "proposal.rejected", subject, fields, 2);
+    return state == PROPOSAL_APPROVED ? apply_event(a, EVENT_PROPOSAL_APPROVED, subject, fields, 2)
+                                      : apply_event(a, EVENT_PROPOSAL_REJECTED, subject, fields, 2);
 }
 
 enum sg_err apply_reject(struct apply *a)

@@ -57,7 +57,7 @@ static enum sg_err hold_file(struct apply *a, struct file_row *f, struct span wh
     }
     enum sg_err err = store_put_file(a->rows, f);
     return err == SG_OK
-               ? apply_event(a, "file.hold", f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)))
+               ? apply_event(a, EVENT_FILE_HOLD, f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)))
                : err;
 }
 

@@ -23,7 +23,7 @@ enum sg_err apply_key(struct apply *a, uint32_t key)
     c->key = key;
     c->rekey_last = c->next_seq - 1;
     c->rekeyed = 0;
-    return apply_event(a, "key.changed", span_str(aba_text((struct aba){(uint32_t)a->rows->group}, aba)),
+    return apply_event(a, EVENT_KEY_CHANGED, span_str(aba_text((struct aba){(uint32_t)a->rows->group}, aba)),
                        EVENT_FIELDS(event_number("key", key), event_number("older", c->rekey_last)));
 }
 
@@ -143,7 +143,7 @@ enum sg_err apply_rekey(struct apply *a)
     char aba[ABA_TEXT_SIZE];
     struct span subject = span_str(aba_text((struct aba){(uint32_t)a->rows->group}, aba));
     struct event_field key = event_number("key", counters->key);
-    return apply_event(a, "key.done", subject,
+    return apply_event(a, EVENT_KEY_DONE, subject,
                        EVENT_FIELDS(key, event_number("count", counters->rekey_last)));
 }
 

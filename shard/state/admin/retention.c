@@ -293,7 +293,7 @@ static enum sg_err remove_file(struct expiry *x, const struct file_row *f)
     }
     a->counters.removed_file = f->seal.file;
     spend(x, 1);
-    return apply_event(a, "file.removed", f->seal.name,
+    return apply_event(a, EVENT_FILE_REMOVED, f->seal.name,
                        EVENT_FIELDS(event_number("days", x->days), event_number("file", f->seal.file),
                                     event_number("entries", f->seal.totals.entries),
                                     event_cents("debit", f->seal.totals.debit),
@@ -383,7 +383,7 @@ static enum sg_err note_export(struct apply *a)
     known->event = now->event > known->event ? now->event : known->event;
     known->inbound = now->inbound > known->inbound ? now->inbound : known->inbound;
     known->item = now->item > known->item ? now->item : known->item;
-    return apply_event(a, "retention.exported", SPAN_NONE,
+    return apply_event(a, EVENT_RETENTION_EXPORTED, SPAN_NONE,
                        EVENT_FIELDS(event_number("file", known->file), event_number("event", known->event),
                                     event_text("manifest", hex_text(a->command->expire.manifest, manifest)),
                                     event_span("by", a->command->by)));

@@ -206,7 +206,7 @@ enum sg_err apply_encrypted(struct apply *a, struct file_row *f)
         a->has_effect = true;
         return err;
     }
-    return apply_event(a, "file.encrypted", f->seal.name,
+    return apply_event(a, EVENT_FILE_ENCRYPTED, f->seal.name,
                        EVENT_FIELDS(event_number("size", row.size_bytes), event_span("by", c->node)));
 }
 

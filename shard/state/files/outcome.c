@@ -59,7 +59,7 @@ enum sg_err file_confirm(struct apply *a, struct file_row *f, struct span why)
         err = file_end_work(a, f);
     }
     return err != SG_OK ? err
-                        : apply_event(a, "file.confirmed", f->seal.name,
+                        : apply_event(a, EVENT_FILE_CONFIRMED, f->seal.name,
                                       EVENT_FIELDS(event_span("reason", f->confirmed_why)));
 }
 
@@ -138,7 +138,7 @@ enum sg_err file_abandon(struct apply *a, struct file_row *f, const char *note)
     if (err != SG_OK) {
         return err;
     }
-    err = apply_event(a, "file.abandoned", f->seal.name,
+    err = apply_event(a, EVENT_FILE_ABANDONED, f->seal.name,
                       EVENT_FIELDS(event_number("entries", f->seal.totals.entries),
                                    event_span("reason", f->reason), event_number(note, 1)));
     return err == SG_OK ? file_ended(a, f) : err;
@@ -165,7 +165,8 @@ enum sg_err file_want_cancel(struct apply *a, struct file_row *f, struct span re
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "file.cancel_wanted", f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)));
+    return apply_event(a, EVENT_FILE_CANCEL_WANTED, f->seal.name,
+                       EVENT_FIELDS(event_span("reason", f->reason)));
 }
 
 /* --- Consequences for the partner file (partner.h) --------------------------------- */
@@ -190,7 +191,7 @@ static enum sg_err alert_alone(struct apply *a, const struct file_row *totals,
                      "file " SPAN_FMT " is abandoned, and the bank has its totals already: tell "
                      "it that the file does not come",
                      SPAN_ARG(payments->seal.name));
-    return apply_event(a, "alert", totals->seal.name, EVENT_FIELDS(event_text("reason", why)));
+    return apply_event(a, EVENT_ALERT, totals->seal.name, EVENT_FIELDS(event_text("reason", why)));
 }
 
 /* The totals of a file that does not come go neither; those that went are a person's. */
@@ -296,7 +297,7 @@ enum sg_err answer_hold(struct apply *a, struct file_row *f)
     file_move(f, FILE_HOLD);
     enum sg_err err = store_put_file(a->rows, f);
     return err == SG_OK
-               ? apply_event(a, "file.hold", f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)))
+               ? apply_event(a, EVENT_FILE_HOLD, f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)))
                : err;
 }
 
@@ -327,7 +328,7 @@ enum sg_err push_again(struct apply *a, struct file_row *f)
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "file.attempt_abandoned", f->seal.name,
+    return apply_event(a, EVENT_FILE_ATTEMPT_ABANDONED, f->seal.name,
                        EVENT_FIELDS(event_number("attempt", number)));
 }
 
@@ -342,7 +343,7 @@ static enum sg_err resolve_uploaded(struct apply *a, struct file_row *f, const c
     if (err != SG_OK) {
         return err;
     }
-    err = apply_event(a, "file.resolved", f->seal.name,
+    err = apply_event(a, EVENT_FILE_RESOLVED, f->seal.name,
                       EVENT_FIELDS(event_span("reason", f->reason), event_number(note, 1)));
     return err == SG_OK ? file_ended(a, f) : err;
 }
@@ -382,6 +383,6 @@ enum sg_err upload_end_hold(struct apply *a, struct file_row *f)
         return err;
     }
     const char *as = file_resolve_name(f->resolve);
-    return apply_event(a, "file.resolving", f->seal.name,
+    return apply_event(a, EVENT_FILE_RESOLVING, f->seal.name,
                        EVENT_FIELDS(event_text("as", as), event_span("reason", f->reason)));
 }

@@ -68,7 +68,7 @@ enum sg_err apply_pushing(struct apply *a, struct file_row *f)
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "file.pushing", f->seal.name,
+    return apply_event(a, EVENT_FILE_PUSHING, f->seal.name,
                        EVENT_FIELDS(event_number("attempt", number), event_span("by", a->command->node)));
 }
 
@@ -154,7 +154,8 @@ enum sg_err apply_resend(struct apply *a, struct file_row *f)
     f->resent = reason;
     f->reason = reason;
     answer_forget(f);
-    enum sg_err err = apply_event(a, "file.resend", f->seal.name, EVENT_FIELDS(event_span("reason", reason)));
+    enum sg_err err =
+        apply_event(a, EVENT_FILE_RESEND, f->seal.name, EVENT_FIELDS(event_span("reason", reason)));
     if (err != SG_OK) {
         return err;
     }
@@ -193,7 +194,7 @@ enum sg_err apply_promise(struct apply *a)
         return err;
     }
     return apply_event(
-        a, "alert", SPAN_NONE,
+        a, EVENT_ALERT, SPAN_NONE,
         EVENT_FIELDS(event_text("reason", arena_printf(a->arena,
                                                        "%s" SPAN_FMT "%sthe endpoint is of class %s now, and "
                                                        "was %s%s" SPAN_FMT,

@@ -324,7 +324,7 @@ static enum sg_err settle(struct apply *a, struct file_row *f, bool was_owed)
 
 static enum sg_err tell(struct apply *a, const struct file_row *f, struct span reason, struct span by)
 {
-    return apply_event(a, "file.requeued", f->seal.name,
+    return apply_event(a, EVENT_FILE_REQUEUED, f->seal.name,
                        EVENT_FIELDS(event_number("entries", f->requeued.count),
                                     event_cents("debit", f->requeued.debit),
                                     event_cents("credit", f->requeued.credit), event_span("reason", reason),

@@ -514,7 +514,7 @@ static enum sg_err seal_make_file(struct apply *a, struct seal_work *s)
     }
     advance_counters(a, s->seal);
     err =
-        apply_event(a, "file.sealed", s->seal->name,
+        apply_event(a, EVENT_FILE_SEALED, s->seal->name,
                     EVENT_FIELDS(event_number("file", s->seal->file),
                                  event_text("window", apply_window_text(a, &s->window.id)),
                                  event_span("by", s->seal->built_by), event_number("entries", s->sum.entries),
@@ -523,7 +523,7 @@ static enum sg_err seal_make_file(struct apply *a, struct seal_work *s)
         return err;
     }
     char day[DAY_TEXT_SIZE];
-    return apply_event(a, "file.same_day_late", s->seal->name,
+    return apply_event(a, EVENT_FILE_SAME_DAY_LATE, s->seal->name,
                        EVENT_FIELDS(event_number("entries", s->same_day_late_count),
                                     event_text("day", day_text(s->seal->creation_day, day))));
 }
@@ -622,7 +622,7 @@ static enum sg_err drop_draft(struct apply *a, struct draft_row *d, const char *
         return err;
     }
     a->result.reason = is_wrong ? reason : SPAN_NONE;
-    return apply_event(a, "file.refused", d->seal.name, EVENT_FIELDS(event_span("reason", reason)));
+    return apply_event(a, EVENT_FILE_REFUSED, d->seal.name, EVENT_FIELDS(event_span("reason", reason)));
 }
 
 /* More members, by the leader that made the SEAL. */

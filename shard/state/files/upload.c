@@ -53,7 +53,7 @@ static enum sg_err apply_claim(struct apply *a, struct file_row *f)
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "file.claimed", f->seal.name,
+    return apply_event(a, EVENT_FILE_CLAIMED, f->seal.name,
                        EVENT_FIELDS(event_number("attempt", a->index), event_span("by", a->command->node)));
 }
 
@@ -111,7 +111,7 @@ static enum sg_err apply_staged(struct apply *a, struct file_row *f)
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "file.staged", f->seal.name,
+    return apply_event(a, EVENT_FILE_STAGED, f->seal.name,
                        EVENT_FIELDS(event_number("attempt", number), event_span("by", a->command->node)));
 }
 
@@ -164,7 +164,7 @@ static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
     if (err != SG_OK) {
         return err;
     }
-    err = apply_event(a, "file.uploaded", f->seal.name,
+    err = apply_event(a, EVENT_FILE_UPLOADED, f->seal.name,
                       EVENT_FIELDS(event_number("attempt", number), event_span("by", a->command->node),
                                    event_number(note, 1)));
     return err == SG_OK ? file_ended(a, f) : err;
@@ -231,7 +231,7 @@ static enum sg_err apply_hold(struct apply *a, struct file_row *f)
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "file.hold", f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)));
+    return apply_event(a, EVENT_FILE_HOLD, f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)));
 }
 
 /* W, D and the rests of other attempts are removed, T stayed absent. */
@@ -266,7 +266,7 @@ static enum sg_err apply_verified(struct apply *a, struct file_row *f)
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "file.verified", f->seal.name,
+    return apply_event(a, EVENT_FILE_VERIFIED, f->seal.name,
                        EVENT_FIELDS(event_number(file_state_name(f->state), 1)));
 }
 
@@ -331,7 +331,7 @@ static enum sg_err apply_resolve(struct apply *a, struct file_row *f)
 static enum sg_err apply_alert(struct apply *a, struct span subject)
 {
     struct span reason = apply_text(a, a->command->file.reason, REASON_SIZE_MAX);
-    return apply_event(a, "alert", subject, EVENT_FIELDS(event_span("reason", reason)));
+    return apply_event(a, EVENT_ALERT, subject, EVENT_FIELDS(event_span("reason", reason)));
 }
 
 static enum sg_err apply_to(struct apply *a, struct file_row *f)

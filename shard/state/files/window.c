@@ -108,7 +108,7 @@ enum sg_err apply_close(struct apply *a)
     }
     struct span reason = apply_text(a, c->close.reason, REASON_SIZE_MAX);
     uint64_t pending = a->counters.pending_count - a->counters.held.count;
-    return apply_event(a, "window.closed", span_str(apply_window_text(a, &row.id)),
+    return apply_event(a, EVENT_WINDOW_CLOSED, span_str(apply_window_text(a, &row.id)),
                        EVENT_FIELDS(event_number("manual", row.manual), event_number("late", row.late),
                                     event_number("hold", row.hold), event_number("pending", pending),
                                     event_span("reason", reason)));
@@ -158,7 +158,7 @@ enum sg_err apply_missed(struct apply *a)
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "window.missed", span_str(apply_window_text(a, id)),
+    return apply_event(a, EVENT_WINDOW_MISSED, span_str(apply_window_text(a, id)),
                        EVENT_FIELDS(event_number(missed_field(a->command->missed.outcome), 1)));
 }
 
@@ -173,7 +173,7 @@ static enum sg_err finish_window(struct apply *a, struct window_row *row)
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "window.sealed", span_str(apply_window_text(a, &row->id)),
+    return apply_event(a, EVENT_WINDOW_SEALED, span_str(apply_window_text(a, &row->id)),
                        EVENT_FIELDS(event_number("entries", row->entries),
                                     event_number("files", row->files_count), event_cents("debit", row->debit),
                                     event_cents("credit", row->credit)));

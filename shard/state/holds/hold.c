@@ -436,9 +436,9 @@ enum sg_err hold_tell(struct apply *a, const struct hold_row *h, const char *sub
     char until[TIME_TEXT_SIZE];
     const struct event_field fields[] = {event_text("until", time_text(h->expires_ms, until)),
                                          event_span("reason", h->reason), event_span("by", h->by)};
-    return h->file != 0  ? apply_event(a, "file.held", span_str(subject), fields, 3)
-           : h->is_shard ? apply_event(a, "shard.held", span_str(subject), fields, 3)
-                         : apply_event(a, "window.held", span_str(subject), fields, 3);
+    return h->file != 0  ? apply_event(a, EVENT_FILE_HELD, span_str(subject), fields, 3)
+           : h->is_shard ? apply_event(a, EVENT_SHARD_HELD, span_str(subject), fields, 3)
+                         : apply_event(a, EVENT_WINDOW_HELD, span_str(subject), fields, 3);
 }
 
 enum sg_err apply_suspend(struct apply *a)

@@ -45,7 +45,7 @@ static bool is_wanted(const struct release *r, const struct hold_row *h)
 static enum sg_err tell_released(struct apply *a, const char *window)
 {
     struct span reason = apply_text(a, a->command->release.reason, REASON_SIZE_MAX);
-    return apply_event(a, "window.released", span_str(window),
+    return apply_event(a, EVENT_WINDOW_RELEASED, span_str(window),
                        EVENT_FIELDS(event_span("reason", reason),
                                     event_number("expired", a->command->release.expired),
                                     event_span("by", a->command->by)));
@@ -176,13 +176,15 @@ static enum sg_err end_shard(struct apply *a, const struct hold_row *h)
     struct file_row f;
     enum sg_err err = store_unmark(a->rows, key_number(TABLE_HOLDS, h->index));
     if (err != SG_OK || h->file == 0) {
-        return err != SG_OK ? err : apply_event(a, "shard.released", span_str(hold_subject(a, h)), fields, 3);
+        return err != SG_OK ? err
+                            : apply_event(a, EVENT_SHARD_RELEASED, span_str(hold_subject(a, h)), fields, 3);
     }
     err = store_get_file(a->rows, h->file, a->arena, &f);
     if (err == SG_NOTFOUND) { /* The name is for people alone, and no reason to stop a shard. */
         f.seal.name = span_str(arena_printf(a->arena, "file %" PRIu64, h->file));
     }
-    return err == SG_OK || err == SG_NOTFOUND ? apply_event(a, "file.released", f.seal.name, fields, 3) : err;
+    return err == SG_OK || err == SG_NOTFOUND ? apply_event(a, EVENT_FILE_RELEASED, f.seal.name, fields, 3)
+                                              : err;
 }
 
 /* No person holds this file for itself: say what does keep it, if anything. */

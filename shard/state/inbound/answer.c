@@ -35,7 +35,7 @@ enum sg_err answer_refuse(struct apply *a, const struct file_row *f, const char 
 static enum sg_err alert(struct apply *a, const struct file_row *f, const char *text, struct span why)
 {
     const char *reason = arena_printf(a->arena, "%s%s" SPAN_FMT, text, why.n > 0 ? ": " : "", SPAN_ARG(why));
-    return apply_event(a, "alert", f->seal.name, EVENT_FIELDS(event_text("reason", reason)));
+    return apply_event(a, EVENT_ALERT, f->seal.name, EVENT_FIELDS(event_text("reason", reason)));
 }
 
 /* Why a person must look at this answer, or NULL. */
@@ -88,7 +88,8 @@ static enum sg_err stop_staged(struct apply *a, struct file_row *f)
     }
     f->reason = span_str(FILE_WAS_THERE);
     f->cancel_wanted = true;
-    return apply_event(a, "file.cancel_wanted", f->seal.name, EVENT_FIELDS(event_span("reason", f->reason)));
+    return apply_event(a, EVENT_FILE_CANCEL_WANTED, f->seal.name,
+                       EVENT_FIELDS(event_span("reason", f->reason)));
 }
 
 /* It is about to be sent (again), and was there before: nobody may go on before a person has decided. */
@@ -127,7 +128,7 @@ static enum sg_err answered(struct apply *a, struct file_row *f, const struct co
                                          event_span("reason", f->answer_why),
                                          event_number("inbound", inbound), event_number("line", x->line)};
     const size_t count = sizeof fields / sizeof fields[0];
-    enum sg_err err = apply_event(a, "file.answered", f->seal.name, fields, count);
+    enum sg_err err = apply_event(a, EVENT_FILE_ANSWERED, f->seal.name, fields, count);
     err = err == SG_OK ? stop(a, f) : err;
     confirm_early(f);
     err = err == SG_OK ? store_put_file(a->rows, f) : err;
@@ -201,5 +202,5 @@ enum sg_err answer_apply(struct apply *a, const struct inbound_row *f, uint64_t 
                                     "answers about our files without effect: %" PRIu64
                                     "; the first, in line %" PRIu64 ", is about " SPAN_FMT ": " SPAN_FMT,
                                     count, first->line, SPAN_ARG(subject), SPAN_ARG(why));
-    return apply_event(a, "alert", f->name, EVENT_FIELDS(event_text("reason", text)));
+    return apply_event(a, EVENT_ALERT, f->name, EVENT_FIELDS(event_text("reason", text)));
 }

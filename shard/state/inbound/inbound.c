@@ -102,13 +102,13 @@ static enum sg_err end_without_bytes(struct apply *a, struct inbound_row *f, enu
 
 static enum sg_err alert(struct apply *a, const struct inbound_row *f, const char *text)
 {
-    return apply_event(a, "alert", f->name, EVENT_FIELDS(event_text("reason", text)));
+    return apply_event(a, EVENT_ALERT, f->name, EVENT_FIELDS(event_text("reason", text)));
 }
 
 static enum sg_err tell_failed(struct apply *a, const struct inbound_row *f)
 {
     enum sg_err err =
-        apply_event(a, "inbound.failed", f->name,
+        apply_event(a, EVENT_INBOUND_FAILED, f->name,
                     EVENT_FIELDS(event_number("number", f->number), event_span("reason", f->reason)));
     const char *text = arena_printf(a->arena, "inbound file %" PRIu64 " can't be taken: " SPAN_FMT, f->number,
                                     SPAN_ARG(f->reason));
@@ -138,7 +138,7 @@ static enum sg_err create(struct apply *a, struct inbound_row *f)
 
 static enum sg_err tell_same(struct apply *a, const struct inbound_row *f)
 {
-    return apply_event(a, "inbound.same", f->name,
+    return apply_event(a, EVENT_INBOUND_SAME, f->name,
                        EVENT_FIELDS(event_number("number", f->number), event_number("same_as", f->same_as)));
 }
 
@@ -164,7 +164,7 @@ static enum sg_err leave_behind(struct apply *a, struct inbound_row *old)
     if (old->removed_ms != 0 || old->state == INBOUND_FAILED || old->dir.n == 0) {
         return SG_OK;
     }
-    enum sg_err err = apply_event(a, "inbound.changed", old->name,
+    enum sg_err err = apply_event(a, EVENT_INBOUND_CHANGED, old->name,
                                   EVENT_FIELDS(event_number("number", a->counters.inbound_count + 1),
                                                event_number("before", old->number)));
     return err == SG_OK ? alert(a, old,
@@ -278,7 +278,7 @@ static enum sg_err stored(struct apply *a, struct inbound_row *f)
     f->state = INBOUND_STORED;
     err = put(a, f);
     err = err == SG_OK ? mark_number(a, key_inbound_content(&f->sha256), f->number) : err;
-    return err == SG_OK ? apply_event(a, "inbound.stored", f->name,
+    return err == SG_OK ? apply_event(a, EVENT_INBOUND_STORED, f->name,
                                       EVENT_FIELDS(event_number("number", f->number),
                                                    event_number("size", f->size_bytes),
                                                    event_span("dir", f->dir), event_span("by", f->by)))
@@ -360,7 +360,7 @@ static enum sg_err retry(struct apply *a, struct inbound_row *f)
     }
     err = err == SG_OK ? put(a, f) : err;
     return err == SG_OK
-               ? apply_event(a, "inbound.retried", f->name,
+               ? apply_event(a, EVENT_INBOUND_RETRIED, f->name,
                              EVENT_FIELDS(event_number("number", f->number), event_span("by", f->by)))
                : err;
 }
@@ -425,9 +425,9 @@ enum sg_err inbound_done(struct apply *a, struct inbound_row *f, enum inbound_ki
         const struct event_field fields[] = {
             event_number("number", f->number), event_number("entries", f->incoming.count),
             event_cents("debit", f->incoming.debit), event_cents("credit", f->incoming.credit)};
-        err = apply_event(a, "inbound.incoming", f->name, fields, sizeof fields / sizeof fields[0]);
+        err = apply_event(a, EVENT_INBOUND_INCOMING, f->name, fields, sizeof fields / sizeof fields[0]);
     }
-    return err == SG_OK ? apply_event(a, "inbound.done", f->name,
+    return err == SG_OK ? apply_event(a, EVENT_INBOUND_DONE, f->name,
                                       EVENT_FIELDS(event_number("number", f->number),
                                                    event_text("kind", inbound_kind_name(found)),
                                                    event_number("items", f->items_count),

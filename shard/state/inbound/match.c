@@ -169,15 +169,15 @@ static enum sg_err returned(struct matching *m, const struct command_item *i, ui
     err = err == SG_OK ? is_reversed(m, row, &is_back) : err;
     if (err == SG_OK && is_back) {
         err = apply_event(
-            a, "alert", t->id,
+            a, EVENT_ALERT, t->id,
             EVENT_FIELDS(event_text(
                 "reason", "it came back, and a reversal of it has gone out: unless the bank returns the "
                           "reversal, the money has moved back twice")));
     }
     if (err != SG_OK || !t->prenote) {
-        return err != SG_OK ? err : apply_event(a, "transfer.returned", t->id, fields, count);
+        return err != SG_OK ? err : apply_event(a, EVENT_TRANSFER_RETURNED, t->id, fields, count);
     }
-    return apply_event(a, "transfer.prenote_failed", t->id, fields, count);
+    return apply_event(a, EVENT_TRANSFER_PRENOTE_FAILED, t->id, fields, count);
 }
 
 static enum sg_err changed(struct matching *m, const struct command_item *i, uint64_t number,
@@ -188,7 +188,7 @@ static enum sg_err changed(struct matching *m, const struct command_item *i, uin
     enum sg_err err = store_put_transfer(a->rows, row, &a->scratch);
     return err != SG_OK
                ? err
-               : apply_event(a, "transfer.changed", t->id,
+               : apply_event(a, EVENT_TRANSFER_CHANGED, t->id,
                              EVENT_FIELDS(event_span("code", i->reason),
                                           event_text("reason", ach_reason_text(i->reason)),
                                           event_number("item", number), event_number("inbound", m->inbound),
@@ -209,7 +209,7 @@ static enum sg_err reconciled(struct matching *m, struct transfer_row *row)
     if (err != SG_OK || m->file.reconciled_count != m->file.seal.totals.entries) {
         return err;
     }
-    return apply_event(a, "file.reconciled", m->file.seal.name,
+    return apply_event(a, EVENT_FILE_RECONCILED, m->file.seal.name,
                        EVENT_FIELDS(event_number("entries", m->file.seal.totals.entries),
                                     event_cents("debit", m->file.seal.totals.debit),
                                     event_cents("credit", m->file.seal.totals.credit),

@@ -279,7 +279,8 @@ static enum sg_err judge(struct apply *a, const struct settings *s, struct span 
     for (enum rate_kind k = 0; err == SG_OK && k < RATE_KINDS; k++) {
         if ((d.told & 1u << k) == 0 && rates_is_over(&s->shard, &sum, k)) {
             d.told |= (uint8_t)(1u << k);
-            err = apply_event(a, "alert", originator, EVENT_FIELDS(event_text("reason", say(a, s, &sum, k))));
+            err = apply_event(a, EVENT_ALERT, originator,
+                              EVENT_FIELDS(event_text("reason", say(a, s, &sum, k))));
             err = err == SG_OK ? day_put(a->rows, originator, today, &d) : err;
         }
     }

@@ -81,7 +81,7 @@ static enum sg_err except(struct matching *m, const struct item_row *row)
     if (err != SG_OK) {
         return err;
     }
-    return apply_event(a, "exception.opened", m->inbound_name,
+    return apply_event(a, EVENT_EXCEPTION_OPENED, m->inbound_name,
                        EVENT_FIELDS(event_number("item", row->number), event_number("inbound", row->inbound),
                                     event_number("line", i->bad_line != 0 ? i->bad_line : i->line),
                                     event_text("kind", item_kind_name(i->kind)),
@@ -221,7 +221,7 @@ static enum sg_err decide(struct apply *a, struct item_row *row)
     enum sg_err err = items_put(a, row);
     err = err == SG_OK ? count_doubt(a, row, -1, a->arena) : err;
     err = err == SG_OK ? store_unmark(a->rows, key_number(TABLE_EXCEPTIONS, row->number)) : err;
-    return err == SG_OK ? apply_event(a, "exception.resolved", SPAN_NONE,
+    return err == SG_OK ? apply_event(a, EVENT_EXCEPTION_RESOLVED, SPAN_NONE,
                                       EVENT_FIELDS(event_number("item", row->number),
                                                    event_number("accepted", row->is_accepted),
                                                    event_span("reason", row->decided_why),
@@ -248,7 +248,7 @@ static enum sg_err allow(struct apply *a, const struct item_row *item)
         return apply_same(a, "item %" PRIu64 " keeps no payment back", item->number);
     }
     struct span why = apply_text(a, a->command->decide.reason, REASON_SIZE_MAX);
-    return apply_event(a, "receiver.allowed", t.id,
+    return apply_event(a, EVENT_RECEIVER_ALLOWED, t.id,
                        EVENT_FIELDS(event_number("item", item->number), event_span("reason", why),
                                     event_span("by", a->command->by)));
 }

@@ -47,7 +47,7 @@ static void fill_text(struct apply *a, struct event_row *event)
     bytes_release(&sentence);
 }
 
-enum sg_err apply_event(struct apply *a, const char *kind, struct span subject,
+enum sg_err apply_event(struct apply *a, enum event_id id, struct span subject,
                         const struct event_field *fields, size_t fields_count)
 {
     struct event_field kept[EVENT_FIELDS_MAX];
@@ -56,7 +56,7 @@ enum sg_err apply_event(struct apply *a, const char *kind, struct span subject,
         .cursor = a->counters.next_event,
         .index = a->index,
         .time_ms = FAULT_BUG("apply-reads-clock") ? FAULT_CLOCK_NS() : a->command->time_ms,
-        .kind = span_str(kind),
+        .kind = span_str(event_kind(id)),
         .subject = apply_text(a, subject, EVENT_SUBJECT_SIZE_MAX),
         .fields = kept,
     };

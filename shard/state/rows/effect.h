@@ -23,8 +23,8 @@ enum sg_err apply_refuse(struct apply *a, enum sg_err err, const char *fmt, ...)
 /* Nothing to do: it was so already. Returns SG_OK. */
 enum sg_err apply_same(struct apply *a, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* Append to the events; marks the command as one with an effect. Fields are those that
- * the kind's sentence names (event.c), and those of apply_traced(); texts are cut off at REASON_SIZE_MAX. SG_IO. */
-MUST_USE enum sg_err apply_event(struct apply *a, const char *kind, struct span subject,
+ * the kind's sentence names (events.def), and those of apply_traced(); texts are cut off at REASON_SIZE_MAX. SG_IO. */
+MUST_USE enum sg_err apply_event(struct apply *a, enum event_id id, struct span subject,
                                  const struct event_field *fields, size_t fields_count);
 
 /* Field of an event about this transfer: the trace that its request belongs to, for programs that hear of the event. One

@@ -30,6 +30,13 @@ static inline struct event_field event_cents(const char *name, struct cents n)
     (const struct event_field[]){__VA_ARGS__}, \
         sizeof((const struct event_field[]){__VA_ARGS__}) / sizeof(struct event_field)
 
+#define EVENT(id, kind, description, sentence) EVENT_##id,
+enum event_id {
+#include "shard/state/rows/events.def"
+    EVENT_KINDS
+};
+#undef EVENT
+
 /* The kinds that this program knows, by a number from 0; NULL: there are no more. */
 const char *event_kind(size_t i);
 /* Is it one of these, as "file.hold", or a family of them, as "file"? */

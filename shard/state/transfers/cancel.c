@@ -91,7 +91,7 @@ static enum sg_err cancel_waiting(struct apply *a, struct transfer_row *row)
     row->cancelled_index = a->index;
     enum sg_err err = move(a, row, TRANSFER_CANCELLED);
     return err != SG_OK ? err
-                        : apply_event(a, "transfer.cancelled", a->command->cancel.id,
+                        : apply_event(a, EVENT_TRANSFER_CANCELLED, a->command->cancel.id,
                                       EVENT_FIELDS(event_span("reason", reason), apply_traced(a, row)));
 }
 
@@ -122,7 +122,7 @@ static enum sg_err cancel_ahead(struct apply *a)
     const struct fold_row fold = {.index = a->index, .ahead_ms = c->time_ms > 0 ? c->time_ms : 1};
     struct span reason = apply_text(a, c->cancel.reason, REASON_SIZE_MAX);
     enum sg_err err = store_put_fold(a->rows, c->cancel.id, &fold);
-    return err == SG_OK ? apply_event(a, "transfer.cancelled", c->cancel.id,
+    return err == SG_OK ? apply_event(a, EVENT_TRANSFER_CANCELLED, c->cancel.id,
                                       EVENT_FIELDS(event_span("reason", reason)))
                         : err;
 }
@@ -170,7 +170,7 @@ static enum sg_err cancel_cancelled(struct apply *a, struct transfer_row *row)
     row->refused = false;
     row->held_why = SPAN_NONE;
     enum sg_err err = store_put_transfer(a->rows, row, &a->scratch);
-    return err == SG_OK ? apply_event(a, "transfer.cancelled", a->command->cancel.id,
+    return err == SG_OK ? apply_event(a, EVENT_TRANSFER_CANCELLED, a->command->cancel.id,
                                       EVENT_FIELDS(event_span("reason", reason), apply_traced(a, row)))
                         : err;
 }
@@ -207,7 +207,7 @@ static enum sg_err tell_held(struct apply *a, const struct transfer_row *row, st
 {
     char until[TIME_TEXT_SIZE];
     return apply_event(
-        a, "transfer.held", id,
+        a, EVENT_TRANSFER_HELD, id,
         EVENT_FIELDS(event_span("reason", row->held_why),
                      event_text("until", row->held_until_ms == 0 ? "" : time_text(row->held_until_ms, until)),
                      event_span("by", a->command->by), apply_traced(a, row)));
@@ -313,7 +313,7 @@ enum sg_err apply_holds_over(struct apply *a)
         err = err == SG_OK ? store_content(a->rows, &row, a->arena, &t) : err;
         err = err == SG_OK ? move(a, &row, TRANSFER_PENDING) : err;
         if (err == SG_OK) {
-            err = apply_event(a, "transfer.released", t.id,
+            err = apply_event(a, EVENT_TRANSFER_RELEASED, t.id,
                               EVENT_FIELDS(event_number("expired", row.held_index), apply_traced(a, &row)));
         }
         if (err != SG_OK) {
@@ -357,7 +357,7 @@ static enum sg_err release(struct apply *a, struct transfer_row *row, struct spa
     err = move(a, row, TRANSFER_PENDING);
     err = err == SG_OK && is_screened ? receiver_decided(a, row, true) : err;
     return err != SG_OK ? err
-                        : apply_event(a, "transfer.released", a->command->screen.id,
+                        : apply_event(a, EVENT_TRANSFER_RELEASED, a->command->screen.id,
                                       EVENT_FIELDS(event_span("reason", reason),
                                                    event_span("by", a->command->by), apply_traced(a, row)));
 }
@@ -371,7 +371,7 @@ static enum sg_err refuse(struct apply *a, struct transfer_row *row, struct span
     enum sg_err err = move(a, row, TRANSFER_CANCELLED);
     err = err == SG_OK && is_screened ? receiver_decided(a, row, false) : err;
     return err != SG_OK ? err
-                        : apply_event(a, "transfer.refused", a->command->screen.id,
+                        : apply_event(a, EVENT_TRANSFER_REFUSED, a->command->screen.id,
                                       EVENT_FIELDS(event_span("reason", reason),
                                                    event_span("by", a->command->by), apply_traced(a, row)));
 }
@@ -381,7 +381,7 @@ static enum sg_err keep_held(struct apply *a, struct transfer_row *row, struct s
 {
     row->held_why = reason;
     enum sg_err err = store_put_transfer(a->rows, row, &a->scratch);
-    return err == SG_OK ? apply_event(a, "transfer.held", a->command->screen.id,
+    return err == SG_OK ? apply_event(a, EVENT_TRANSFER_HELD, a->command->screen.id,
                                       EVENT_FIELDS(event_span("reason", reason), apply_traced(a, row)))
                         : err;
 }
@@ -470,7 +470,7 @@ static enum sg_err quarantine(struct apply *a, const struct window_row *w, const
     err = move(a, &row, TRANSFER_QUARANTINED);
     *count += 1;
     return err != SG_OK ? err
-                        : apply_event(a, "transfer.quarantined", m.transfer.id,
+                        : apply_event(a, EVENT_TRANSFER_QUARANTINED, m.transfer.id,
                                       EVENT_FIELDS(event_span("field", field), event_span("reason", why),
                                                    event_span("rule", misfit->rule),
                                                    event_text("window", apply_window_text(a, &w->id)),

@@ -262,7 +262,7 @@ static enum sg_err store_accepted(struct apply *a, struct state_submission *s, c
         err = store_mark(a->rows, key_number(key_table_of(row.state), row.seq), SPAN_NONE);
     }
     return err == SG_OK && held.n > 0
-               ? apply_event(a, "transfer.held", t->id,
+               ? apply_event(a, EVENT_TRANSFER_HELD, t->id,
                              EVENT_FIELDS(event_span("reason", held), apply_traced(a, &row)))
                : err;
 }
@@ -414,7 +414,7 @@ static enum sg_err submit_all(struct apply *a, struct state_submission *s)
     if (err != SG_OK || s->count == 0) {
         return err;
     }
-    return apply_event(a, "transfer.accepted", SPAN_NONE,
+    return apply_event(a, EVENT_TRANSFER_ACCEPTED, SPAN_NONE,
                        EVENT_FIELDS(event_number("count", s->count), event_cents("debit", s->debit),
                                     event_cents("credit", s->credit), event_number("held", s->held_count)));
 }

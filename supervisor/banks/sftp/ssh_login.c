@@ -360,8 +360,8 @@ bool ssh_login_do(const struct ssh_login *g)
     }
     if (result == SSH_AUTH_SUCCESS) {
         if (g->why[0] != '\0') {
-            logger_line(LOG_WARN, NULL, "bank.secret", "host=%s why=%s went_on=with_the_next_of_auth",
-                        LOG_TEXT(g->where), LOG_TEXT(g->why));
+            LOG(BANK_SECRET, NULL, "host=%s why=%s went_on=with_the_next_of_auth", LOG_TEXT(g->where),
+                LOG_TEXT(g->why));
         }
         return true;
     }

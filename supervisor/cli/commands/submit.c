@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "supervisor/cli/each.h"
 #include "supervisor/cli/output/progress.h"
@@ -10,24 +11,6 @@
 #include "supervisor/cli/verbs.h"
 #include "supervisor/input/json_split.h"
 #include "supervisor/verbs/views/view.h"
-
-void submit_send(struct cli *c, struct submission *s, struct submit_batch *b)
-{
-    size_t from = submission_skip(s, b, 0);
-    progress_add(from);
-    while (from < b->count) {
-        struct reply reply;
-        struct request part;
-        size_t count = submission_part(s, b, from, &part);
-        if (cli_ask_in(c, &part, &b->arena, &reply) == SG_OK) {
-            cli_renew_time(c);
-        }
-        size_t next = submission_take(s, b, from, count, &reply);
-        progress_add(next - from);
-        from = next;
-        submission_part_release(&part);
-    }
-}
 
 /* A JSON input on its way, one part at a time. */
 struct sending {
@@ -96,7 +79,14 @@ static enum cli_exit answer(struct cli *c, const char *name, struct submit_repor
     if (is_dry_run) {
         submission_mark_dry_run(document, report->counts);
     }
-    enum cli_exit status = submit_show(c, document, &report, 1);
+    size_t total = 0;
+    for (size_t v = 0; v < VERDICTS; v++) {
+        total += report->counts[v];
+    }
+    /* On a terminal the reasons and the totals below must not drown in rows. */
+    bool is_brief = c->args.output == OUTPUT_TEXT && !c->args.is_wide && total > SUBMIT_ROWS_SHOWN_MAX &&
+                    isatty(STDOUT_FILENO);
+    enum cli_exit status = is_brief ? CLI_DONE : submit_show(c, document, &report, 1);
     json_decref(document);
     if (c->args.output == OUTPUT_TEXT) {
         status = status == CLI_DONE ? submit_reasons(c, name, report) : status;

@@ -6,6 +6,7 @@
 
 #include "proto/base/mem.h"
 #include "shard/state/rows/event.h"
+#include "supervisor/base/drill_note.h"
 #include "supervisor/cli/each.h"
 #include "supervisor/cli/pages.h"
 #include "supervisor/cli/verbs.h"
@@ -21,9 +22,8 @@
 /* Which events are wanted. */
 struct wanted {
     struct aba shard;
-    const char *kind; /* "file.hold", or "file" for all of its family; NULL: all. */
-    const char
-        *drill; /* Only events of the drill with this name, or with "" of any drill. NULL: all events. */
+    const char *kind;       /* "file.hold", or "file" for all of its family; NULL: all. */
+    const char *drill;      /* Only events of this drill, or with "" of any drill. NULL: all. */
     char since[SINCE_SIZE]; /* In UTC, as events have it, or the first part of that; "": always. */
     uint64_t tail;
 };
@@ -42,11 +42,13 @@ static bool is_early(const struct wanted *w, const json_t *row)
 static bool is_wanted(const struct wanted *w, const json_t *row)
 {
     const char *kind = text_of(row, "kind");
-    const char *drill = text_of(json_object_get(row, "fields"), "drill");
+    struct span drill = span_str(text_of(json_object_get(row, "fields"), "drill"));
+    if (drill.n == 0) { /* Nodes before 0.3.0 give only the stored text. */
+        drill = drill_note_name(span_str(text_of(row, "text")));
+    }
     size_t n = w->kind == NULL ? 0 : strlen(w->kind);
     return !is_early(w, row) &&
-           (w->drill == NULL ||
-            (drill[0] != '\0' && (w->drill[0] == '\0' || strcmp(drill, w->drill) == 0))) &&
+           (w->drill == NULL || (drill.n > 0 && (w->drill[0] == '\0' || span_is(drill, w->drill)))) &&
            (n == 0 || (strncmp(kind, w->kind, n) == 0 && (kind[n] == '\0' || kind[n] == '.')));
 }
 
@@ -408,10 +410,10 @@ static void check_verb(const struct cli *c, const char *verb)
 /* "file.hold", or the family "file". */
 static void check_kind(const struct cli *c, const char *kind)
 {
-    const char *known[EVENT_KINDS_MAX];
+    const char *known[EVENT_KINDS];
     size_t count = 0;
     size_t n = strlen(kind);
-    for (const char *name; count < EVENT_KINDS_MAX && (name = event_kind(count)) != NULL;) {
+    for (const char *name; count < EVENT_KINDS && (name = event_kind(count)) != NULL;) {
         if (strncmp(name, kind, n) == 0 && name[n] == '.') {
             return;
         }

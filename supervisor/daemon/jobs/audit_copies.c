@@ -119,10 +119,10 @@ static void work_done(struct work *w)
     int64_t every_ms = FAULT_DAY_MS() / RETENTION_LOOKS_A_DAY;
 
     if (a->removed_count > 0) {
-        logger_line(LOG_INFO, &scope, "audit.pruned", "copies=%zu", a->removed_count);
+        LOG(AUDIT_PRUNED, &scope, "copies=%zu", a->removed_count);
     }
     if (a->error != 0) {
-        logger_line(LOG_WARN, &scope, "audit.not_pruned", "why=%s", LOG_TEXT(strerror(a->error)));
+        LOG(AUDIT_NOT_PRUNED, &scope, "why=%s", LOG_TEXT(strerror(a->error)));
     }
     loop_after(a->loop, &a->look,
                every_ms > RETENTION_LOOK_MIN_MS ? (uint64_t)every_ms : RETENTION_LOOK_MIN_MS);

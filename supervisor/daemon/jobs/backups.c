@@ -112,11 +112,11 @@ static void work_done(struct work *w)
     struct backups *b = CONTAINER_OF(w, struct backups, work);
     struct log_scope scope = {.node = b->config->node};
     if (b->is_taken) {
-        logger_line(LOG_INFO, &scope, "backup.taken", "file=%s groups=%zu rows=%llu", LOG_TEXT(b->taken.path),
-                    b->taken.groups, (unsigned long long)b->taken.rows);
+        LOG(BACKUP_TAKEN, &scope, "file=%s groups=%zu rows=%llu", LOG_TEXT(b->taken.path), b->taken.groups,
+            (unsigned long long)b->taken.rows);
     }
     if (b->why[0] != '\0') {
-        logger_line(LOG_WARN, &scope, "backup.failed", "why=%s", LOG_TEXT(b->why));
+        LOG(BACKUP_FAILED, &scope, "why=%s", LOG_TEXT(b->why));
     }
     node_backup_trouble(b->node, b->why);
     node_backup_taken(b->node, b->newest_ms);

@@ -261,8 +261,7 @@ static void work_run(struct work *w)
         uint64_t first = (uint64_t)json_integer_value(json_object_get(json_array_get(rows, 0), "number"));
         if (x->cursor > 0 && first > x->cursor + 1) {
             const struct log_scope scope = {.node = x->config->node};
-            logger_line(LOG_WARN, &scope, "audit.export_gap", "behind=%" PRIu64 " from=%" PRIu64, x->cursor,
-                        first);
+            LOG(AUDIT_EXPORT_GAP, &scope, "behind=%" PRIu64 " from=%" PRIu64, x->cursor, first);
         }
         x->is_brought = x->to == EXPORTER_FILE ? append_all(x, rows) : send_all(x, rows);
         if (x->is_brought) {

@@ -83,7 +83,7 @@ static void tell_round(struct intake *x)
     const struct log_scope scope = {.node = x->config->node};
     char text[sizeof x->waits + 64] = "";
     if (x->waits[0] != '\0' && strcmp(x->waits, x->told) != 0) {
-        logger_line(LOG_WARN, &scope, "intake.waits", "why=%s", LOG_TEXT(x->waits));
+        LOG(INTAKE_WAITS, &scope, "why=%s", LOG_TEXT(x->waits));
     }
     if (x->waits[0] != '\0') {
         (void)snprintf(text, sizeof text, "files wait to be taken in, it is tried again and again: %s",
@@ -464,11 +464,11 @@ static void end_done(struct work *w)
     char text[256];
     (void)span_cstr(span_bytes(&x->why), text, sizeof text);
     if (x->ending == ENDING_DONE) {
-        logger_line(LOG_INFO, &scope, "intake.taken", "file=%s id=%s entries=%zu", LOG_TEXT(x->name),
-                    LOG_TEXT(x->payments.id), x->payments.count);
+        LOG(INTAKE_TAKEN, &scope, "file=%s id=%s entries=%zu", LOG_TEXT(x->name), LOG_TEXT(x->payments.id),
+            x->payments.count);
     } else if (x->ending == ENDING_FAILED) {
-        logger_line(LOG_WARN, &scope, "intake.failed", "file=%s accepted=%zu why=%s", LOG_TEXT(x->name),
-                    x->accepted_count, LOG_TEXT(text));
+        LOG(INTAKE_FAILED, &scope, "file=%s accepted=%zu why=%s", LOG_TEXT(x->name), x->accepted_count,
+            LOG_TEXT(text));
     }
     if (x->ending == ENDING_LATER) {
         wait_for(x);

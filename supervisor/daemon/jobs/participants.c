@@ -99,10 +99,10 @@ static void note(struct participants *p)
     struct log_scope scope = {.node = NULL};
     if (p->err == SG_OK) {
         p->logged[0] = '\0';
-        logger_line(LOG_INFO, &scope, "participants.read", "file=%s", LOG_TEXT(p->path));
+        LOG(PARTICIPANTS_READ, &scope, "file=%s", LOG_TEXT(p->path));
     } else if (strcmp(p->logged, p->why) != 0) {
         memcpy(p->logged, p->why, sizeof p->logged);
-        logger_line(LOG_WARN, &scope, "participants.unread", "why=%s", LOG_TEXT(p->why));
+        LOG(PARTICIPANTS_UNREAD, &scope, "why=%s", LOG_TEXT(p->why));
     }
 }
 

@@ -105,7 +105,7 @@ int shardgate_endpoint_check(const struct shardgate_endpoint *endpoint, const ch
 /* --- A node ---------------------------------------------------------------------------------------------- */
 
 /* Something that happened to a routing number's money, by the replicated log: every node tells the same
- * (docs/operations.md has all kinds: "transfer.accepted", "transfer.cancelled", "file.uploaded", "alert" ...). Borrowed
+ * (docs/reference/events.md has all kinds: "transfer.accepted", "transfer.cancelled", "file.uploaded", "alert" ...). Borrowed
  * for the call. */
 struct shardgate_event {
     size_t struct_size;

@@ -164,7 +164,7 @@ static void refuse(struct node *n, struct node_member *m, const char *reason)
         return;
     }
     m->refusal_sent_ms = now;
-    logger_line(LOG_WARN, &scope, "peer.refused", "peer=%s why=%s", m->founder->name, LOG_TEXT(reason));
+    LOG(PEER_REFUSED, &scope, "peer=%s why=%s", m->founder->name, LOG_TEXT(reason));
     hello_send(n, m, HELLO_REFUSED, false, answer_of(m), reason);
 }
 
@@ -205,8 +205,8 @@ static void become_refused(struct node *n, const char *reason)
     n->state = NODE_REFUSED;
     (void)snprintf(n->refusal, sizeof n->refusal, "%s", reason);
     /* To wait until it is taken in is what a node that joins is there for. */
-    logger_line(n->self->id > n->options.founders_count && !n->formed ? LOG_INFO : LOG_ERROR, &scope,
-                "node.refused", "why=%s", LOG_TEXT(reason));
+    LOG_AT(n->self->id > n->options.founders_count && !n->formed ? LOG_INFO : LOG_ERROR, NODE_REFUSED, &scope,
+           "why=%s", LOG_TEXT(reason));
 }
 
 /* Nobody says it any more: it goes on where it was. */
@@ -218,7 +218,7 @@ static void end_refusal(struct node *n)
     for (uint64_t id = node_after(n, 0); id != 0; id = node_after(n, id)) {
         n->members[id - 1].refuses_us_ms = 0;
     }
-    logger_line(LOG_INFO, &scope, "node.refused_no_more", "state=%s", node_state_name(n->state));
+    LOG(NODE_REFUSED_NO_MORE, &scope, "state=%s", node_state_name(n->state));
 }
 
 /* The table and the catalog's first entry, in one transaction. Blocks for one
@@ -271,7 +271,7 @@ static void form(struct node *n)
     }
     n->formed = true;
     n->refusal[0] = '\0';
-    logger_line(LOG_INFO, &scope, "cluster.formed", "nodes=%zu", node_members_count(n));
+    LOG(CLUSTER_FORMED, &scope, "nodes=%zu", node_members_count(n));
     /* The table goes out before the catalog's first messages: they follow it in
      * the same frame and are understood. */
     for (uint64_t id = node_after(n, 0); id != 0; id = node_after(n, id)) {
@@ -365,8 +365,7 @@ static void hello_refused(struct node *n, struct node_member *m, const struct me
     if ((!n->formed && hello->members_count > 0) || refusing > node_members_count(n) / 2) {
         become_refused(n, reason);
     } else {
-        logger_line(LOG_WARN, &scope, "node.refused_by", "peer=%s why=%s", m->founder->name,
-                    LOG_TEXT(reason));
+        LOG(NODE_REFUSED_BY, &scope, "peer=%s why=%s", m->founder->name, LOG_TEXT(reason));
     }
 }
 
@@ -399,9 +398,9 @@ static void tell_of_other_founders(struct node *n, const struct node_member *m)
     uint64_t now = loop_now_ms(n->lanes[0].loop);
     if (n->dropped_logged_ms == 0 || now - n->dropped_logged_ms >= 1000) {
         n->dropped_logged_ms = now;
-        logger_line(LOG_WARN, &scope, "peer.stranger", "peer=%s why=%s", m->founder->name,
-                    LOG_TEXT("a configuration with other founding members says to be this node: nodes: must "
-                             "be the same on every node"));
+        LOG(PEER_STRANGER, &scope, "peer=%s why=%s", m->founder->name,
+            LOG_TEXT("a configuration with other founding members says to be this node: nodes: must "
+                     "be the same on every node"));
     }
 }
 

@@ -380,7 +380,7 @@ static enum sg_err lanes_raise(struct node *n, size_t shared_before, char *why, 
     struct log_scope scope = {.node = n->self->name};
     const struct own_lanes after = {.generation = 1, .shared = shared_lanes(n)};
 
-    logger_line(LOG_INFO, &scope, "lanes.spreading", "from=%zu to=%zu", shared_before, shared_lanes(n));
+    LOG(LANES_SPREADING, &scope, "from=%zu to=%zu", shared_before, shared_lanes(n));
     (void)snprintf(why, why_size, "the store of lane 0 cannot be written");
     n->own_lanes.shared = shared_before;
     enum sg_err err = lanes_note(n, false);
@@ -454,8 +454,7 @@ static enum sg_err journals_replay(struct node *n, char *why, size_t why_size)
             return err;
         }
         if (count > 0) {
-            logger_line(LOG_INFO, &scope, "journal.replayed", "lane=%zu records=%llu", i,
-                        (unsigned long long)count);
+            LOG(JOURNAL_REPLAYED, &scope, "lane=%zu records=%llu", i, (unsigned long long)count);
         }
     }
     return SG_OK;

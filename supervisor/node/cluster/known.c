@@ -173,7 +173,7 @@ bool known_take_id(struct node *n, uint64_t id, const struct message_hello *hell
     for (size_t i = 0; i < hello->members_count; i++) {
         known_learn(n, &hello->members[i]);
     }
-    logger_line(LOG_INFO, &scope, "node.id", "id=%llu", (unsigned long long)id);
+    LOG(NODE_ID, &scope, "id=%llu", (unsigned long long)id);
     return true;
 }
 

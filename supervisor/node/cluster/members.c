@@ -281,7 +281,7 @@ void members_watch_clocks(struct node *n)
         struct log_scope scope = node_scope(n);
         n->clock_verdict = j.own.verdict;
         bool is_bad = j.own.verdict == DUTY_CLOCK_OFF || j.own.verdict == DUTY_CLOCK_UNSURE;
-        logger_line(is_bad ? LOG_WARN : LOG_INFO, &scope, "node.clock", "is=%s ahead_ms=%lld",
-                    clock_verdict_name(j.own.verdict), (long long)j.ahead_ms[n->self->id - 1]);
+        LOG_AT(is_bad ? LOG_WARN : LOG_INFO, NODE_CLOCK, &scope, "is=%s ahead_ms=%lld",
+               clock_verdict_name(j.own.verdict), (long long)j.ahead_ms[n->self->id - 1]);
     }
 }

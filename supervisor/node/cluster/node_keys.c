@@ -15,10 +15,10 @@ void node_keys_load(struct node *n)
         return;
     }
     if (foreign != 0) {
-        logger_line(LOG_ERROR, &scope, "key.not_opened",
-                    "key=%" PRIu32 " why=\"another key-encryption key than this node's opens it\" "
-                    "remedy=\"give it that of the other nodes (key_file, key_command) and start it anew\"",
-                    foreign);
+        LOG(KEY_NOT_OPENED, &scope,
+            "key=%" PRIu32 " why=\"another key-encryption key than this node's opens it\" "
+            "remedy=\"give it that of the other nodes (key_file, key_command) and start it anew\"",
+            foreign);
     }
     node_keys_judge(n);
     for (size_t i = 0; i < n->options.lanes_count; i++) {
@@ -231,8 +231,7 @@ static void hand_catalog_over(struct node *n)
             n->members[r->node - 1].status.key_check != 0 && !n->members[r->node - 1].status.leaving) {
             struct log_scope scope = node_scope(n);
             enum sg_err err = group_transfer(n->catalog, r->node);
-            logger_line(LOG_INFO, &scope, "catalog.no_key", "to=%s err=%s", n->founders[r->node - 1].name,
-                        sg_err_name(err));
+            LOG(CATALOG_NO_KEY, &scope, "to=%s err=%s", n->founders[r->node - 1].name, sg_err_name(err));
             return;
         }
     }
@@ -255,7 +254,7 @@ void node_keys_tick(struct node *n)
     struct log_scope scope = node_scope(n);
     struct arena a = ARENA_INIT;
     struct catalog_change first = node_keys_next(n, &a);
-    logger_line(LOG_INFO, &scope, "key.first", "key=%" PRIu32, catalog_keys_newest(n->model) + 1);
+    LOG(KEY_FIRST, &scope, "key=%" PRIu32, catalog_keys_newest(n->model) + 1);
     upgrade_encode_changes(n, &first, 1, &command);
     upgrade_propose(n, &command);
     bytes_release(&command);

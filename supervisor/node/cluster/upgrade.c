@@ -212,7 +212,7 @@ void upgrade_tick(struct node *n)
     if (u.may_finalize && u.due_ms <= loop_wall_ms(n->lanes[0].loop)) {
         struct log_scope scope = node_scope(n);
         struct bytes command = BYTES_NONE;
-        logger_line(LOG_INFO, &scope, "catalog.level", "from=%u to=%u", u.level, u.target);
+        LOG(CATALOG_LEVEL, &scope, "from=%u to=%u", u.level, u.target);
         upgrade_encode(n, u.target, &command);
         upgrade_propose(n, &command);
         bytes_release(&command);

@@ -237,8 +237,8 @@ void placing_joined(struct node *n, uint64_t from, const struct message *m)
         !n->members[from - 1].is_proven) {
         return;
     }
-    logger_line(LOG_INFO, &scope, "group.begins", "group=%llu by=%s index=%llu", (unsigned long long)m->group,
-                n->founders[from - 1].name, (unsigned long long)m->join.index);
+    LOG(GROUP_BEGINS, &scope, "group=%llu by=%s index=%llu", (unsigned long long)m->group,
+        n->founders[from - 1].name, (unsigned long long)m->join.index);
     g->node = n;
     g->group = m->group;
     g->floor = (struct group_floor){m->join.index, m->join.term, from};
@@ -331,7 +331,7 @@ static void go_on(struct node *n, const struct operation_settings *o, struct are
     } else if (node != NULL && catalog_is_gone(node)) {
         const struct node_member *m = &n->members[node->id - 1];
         if (placing_has_next(n, node)) {
-            logger_line(LOG_INFO, &scope, "node.returns", "node=%s", m->founder->name);
+            LOG(NODE_RETURNS, &scope, "node=%s", m->founder->name);
             catalog_plan_return(n->model, o, &m->next, span_str(m->next_zone), a, plan);
         }
     } else if (o->kind != OPERATION_JOIN || node == NULL || has_catalog(n, node)) {

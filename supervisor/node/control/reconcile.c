@@ -173,7 +173,7 @@ static void registered(struct proposal *p, enum sg_err err)
     struct log_scope scope = node_scope(r->node);
 
     /* A refusal (somebody else registered them first) shows in the model. */
-    logger_line(LOG_INFO, &scope, "catalog.nodes_registered", "err=%s", sg_err_name(err));
+    LOG(CATALOG_NODES_REGISTERED, &scope, "err=%s", sg_err_name(err));
     r->node->catalog_registering = false;
     mem_free(r);
 }
@@ -285,7 +285,7 @@ static void machine_failed(void *impl, enum sg_err err, const char *why)
     n->catalog_leader = 0;
     n->catalog_failed = true;
     (void)snprintf(n->catalog_why, sizeof n->catalog_why, "%s", why);
-    logger_line(LOG_ERROR, &scope, "catalog.failed", "err=%s why=%s", sg_err_name(err), LOG_TEXT(why));
+    LOG(CATALOG_FAILED, &scope, "err=%s why=%s", sg_err_name(err), LOG_TEXT(why));
 }
 
 static const struct machine_ops catalog_machine = {

@@ -30,8 +30,8 @@ static void probed(struct bank_request *r)
     if (r->answer != BANK_OK && n->state == NODE_RUNNING) {
         struct log_scope scope = node_scope(n);
         char name[NAME_SIZE_MAX + 1];
-        logger_line(LOG_WARN, &scope, "endpoint.probe_failed", "endpoint=%s why=%s",
-                    span_cstr(p->endpoint.name, name, sizeof name), LOG_TEXT(r->text));
+        LOG(ENDPOINT_PROBE_FAILED, &scope, "endpoint=%s why=%s",
+            span_cstr(p->endpoint.name, name, sizeof name), LOG_TEXT(r->text));
     }
     arena_release(&p->arena);
     mem_free(p);

@@ -40,10 +40,10 @@ static void log_end(const struct relocation *r)
     scope.group = (uint32_t)r->group;
     scope.has_group = 1;
     if (r->err == SG_OK) {
-        logger_line(LOG_INFO, &scope, "lane.moved", "from=%u to=%u", r->from->number, r->to->number);
+        LOG(LANE_MOVED, &scope, "from=%u to=%u", r->from->number, r->to->number);
     } else {
-        logger_line(LOG_WARN, &scope, "lane.not_moved", "from=%u err=%s why=%s", r->from->number,
-                    sg_err_name(r->err), LOG_TEXT(r->why));
+        LOG(LANE_NOT_MOVED, &scope, "from=%u err=%s why=%s", r->from->number, sg_err_name(r->err),
+            LOG_TEXT(r->why));
     }
 }
 

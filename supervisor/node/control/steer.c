@@ -101,8 +101,8 @@ void steer_tick(struct node *n)
     struct catalog_change end = {.kind = kind, .name = over->name};
     struct bytes command = BYTES_NONE;
     char name[NAME_SIZE_MAX + 1];
-    logger_line(LOG_INFO, &scope, "steering.expired", "what=%s name=%s", catalog_kind_name(kind),
-                LOG_TEXT(span_cstr(over->name, name, sizeof name)));
+    LOG(STEERING_EXPIRED, &scope, "what=%s name=%s", catalog_kind_name(kind),
+        LOG_TEXT(span_cstr(over->name, name, sizeof name)));
     upgrade_encode_changes(n, &end, 1, &command);
     upgrade_propose(n, &command);
     bytes_release(&command);

@@ -128,8 +128,7 @@ void lane_hand_over(struct lane_slot *s, uint64_t to, const char *why)
 {
     struct log_scope scope = scope_of(s);
     enum sg_err err = group_transfer(shard_group(s->shard), to);
-    logger_line(LOG_INFO, &scope, "leader.moved", "to=%s why=%s err=%s", name_of(s->lane, to), why,
-                sg_err_name(err));
+    LOG(LEADER_MOVED, &scope, "to=%s why=%s err=%s", name_of(s->lane, to), why, sg_err_name(err));
 }
 
 uint64_t lane_pause_ms(const struct lane_pause *p, uint64_t least_ms)
@@ -158,8 +157,7 @@ static void slot_give_away(struct lane_slot *s, uint64_t now)
         enum sg_err err = group_transfer(shard_group(s->shard), heir);
         s->led_since_ms = now; /* Wait again before the next try. */
         struct log_scope scope = scope_of(s);
-        logger_line(LOG_WARN, &scope, "leader.clock_off", "to=%s err=%s", name_of(s->lane, heir),
-                    sg_err_name(err));
+        LOG(LEADER_CLOCK_OFF, &scope, "to=%s err=%s", name_of(s->lane, heir), sg_err_name(err));
     }
 }
 
@@ -202,11 +200,10 @@ static void slot_to_who_has_key(struct lane_slot *s, uint64_t now)
     struct log_scope scope = scope_of(s);
     s->led_since_ms = now; /* Wait again before the next try. */
     if (heir == 0 || is_keyless(s->lane, heir)) {
-        logger_line(LOG_ERROR, &scope, "leader.no_key", "key=%u to=nobody why=\"no other node has it\"", key);
+        LOG_AT(LOG_ERROR, LEADER_NO_KEY, &scope, "key=%u to=nobody why=\"no other node has it\"", key);
     } else if (status.transferee == 0) {
         enum sg_err err = group_transfer(shard_group(s->shard), heir);
-        logger_line(LOG_WARN, &scope, "leader.no_key", "key=%u to=%s err=%s", key, name_of(s->lane, heir),
-                    sg_err_name(err));
+        LOG(LEADER_NO_KEY, &scope, "key=%u to=%s err=%s", key, name_of(s->lane, heir), sg_err_name(err));
     }
 }
 
@@ -238,8 +235,8 @@ static void slot_to_who_reaches(struct lane_slot *s, uint64_t now)
     s->given_ms = now;
     s->given_close_ms = status.next_close_ms;
     struct log_scope scope = scope_of(s);
-    logger_line(LOG_WARN, &scope, "leader.endpoint_lost", "endpoint=%s to=%s err=%s", s->reach.endpoint,
-                name_of(l, heir), sg_err_name(err));
+    LOG(LEADER_ENDPOINT_LOST, &scope, "endpoint=%s to=%s err=%s", s->reach.endpoint, name_of(l, heir),
+        sg_err_name(err));
 }
 
 void lane_lead_tick(struct lane *l)

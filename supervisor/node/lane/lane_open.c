@@ -99,8 +99,7 @@ static void slot_open_later(struct lane_slot *s, enum sg_err err)
     scope.group = (uint32_t)s->group;
     scope.has_group = 1;
     if (is_first) { /* Status shows it for as long as it lasts. */
-        logger_line(LOG_ERROR, &scope, "shard.not_opened", "err=%s why=%s", sg_err_name(err),
-                    LOG_TEXT(s->why));
+        LOG(SHARD_NOT_OPENED, &scope, "err=%s why=%s", sg_err_name(err), LOG_TEXT(s->why));
     }
 }
 

@@ -88,8 +88,8 @@ void lane_joined(struct lane *l, uint64_t from, const struct message *m)
         return; /* Or not yet: it comes again. */
     }
     struct log_scope scope = scope_of(s);
-    logger_line(LOG_INFO, &scope, "replica.begins", "by=%s index=%llu", l->founders[from - 1].name,
-                (unsigned long long)m->join.index);
+    LOG(REPLICA_BEGINS, &scope, "by=%s index=%llu", l->founders[from - 1].name,
+        (unsigned long long)m->join.index);
     s->stands_first = false;
     s->replica_job.floor = (struct group_floor){m->join.index, m->join.term, from};
     s->replica_job.founders_count = 0;
@@ -114,7 +114,7 @@ static void end_done(struct writer_job *job, enum sg_err err)
     if (err != SG_OK || !s->replica_job.is_over) {
         return; /* The next tick goes on. */
     }
-    logger_line(LOG_INFO, &scope, "replica.removed", " ");
+    LOG(REPLICA_REMOVED, &scope, " ");
     lane_slot_stage(s, s->place.is_held ? SLOT_AWAITS : SLOT_IS_AWAY);
 }
 
@@ -147,7 +147,7 @@ static void leave(struct lane_slot *s)
     }
     if (s->stage == SLOT_HERE) {
         struct log_scope scope = scope_of(s);
-        logger_line(LOG_INFO, &scope, "replica.leaves", "version=%llu", (unsigned long long)s->place.version);
+        LOG(REPLICA_LEAVES, &scope, "version=%llu", (unsigned long long)s->place.version);
         lane_slot_stage(s, SLOT_LEAVES);
     }
     if (s->opening) {

@@ -66,7 +66,7 @@ static void judge_done(struct writer_job *job, enum sg_err err)
     struct log_scope scope = scope_of(s);
     s->opening = false;
     if (err == SG_OK && j->is_over) {
-        logger_line(LOG_WARN, &scope, "replica.superseded", "floor=%" PRIu64, j->floor.term);
+        LOG(REPLICA_SUPERSEDED, &scope, "floor=%" PRIu64, j->floor.term);
         lane_slot_stage(s, SLOT_LEAVES);
     } else if (err == SG_OK) {
         s->judged_floor = j->floor.term; /* It is of this life, and has trouble of its own. */
@@ -119,7 +119,7 @@ static void end_loading(struct lane_slot *s, enum slot_stage stage)
 static void give_up(struct lane_slot *s, const char *why)
 {
     struct log_scope scope = scope_of(s);
-    logger_line(LOG_WARN, &scope, "replica.not_restored", "why=%s", LOG_TEXT(why));
+    LOG(REPLICA_NOT_RESTORED, &scope, "why=%s", LOG_TEXT(why));
     end_loading(s, SLOT_LEAVES);
 }
 
@@ -173,8 +173,8 @@ static void step_done(struct writer_job *job, enum sg_err err)
         return;
     }
     FAULT_POINT("restore.loaded");
-    logger_line(LOG_WARN, &scope, "replica.restored", "files_on_hold=%" PRIu64 " transfers_held=%" PRIu64,
-                l->committed.recovery.files, l->committed.recovery.transfers);
+    LOG(REPLICA_RESTORED, &scope, "files_on_hold=%" PRIu64 " transfers_held=%" PRIu64,
+        l->committed.recovery.files, l->committed.recovery.transfers);
     s->stands_first = false;
     end_loading(s, SLOT_HERE);
     if (!s->lane->leaving) {

@@ -24,7 +24,7 @@ static void salvage_done(struct writer_job *job, enum sg_err err)
     s->is_under_way = false;
     if (err == SG_OK) {
         s->known = (struct group_known){0}; /* It goes on, and votes. */
-        logger_line(LOG_WARN, &scope, "replica.log_dropped", "why=%s", LOG_TEXT(s->why));
+        LOG(REPLICA_LOG_DROPPED, &scope, "why=%s", LOG_TEXT(s->why));
     }
     s->done(s, err);
 }

@@ -34,10 +34,9 @@ void pace_tick(struct lane *l)
         uint64_t longest_us = meter_take_longest(m);
         if (longest_us > TURN_SLOW_US) {
             struct meter_figures recent = meter_recent(m, now);
-            logger_line(LOG_WARN, &scope, "lane.slow",
-                        "lane=%u what=%s clock_us=%llu recent_cpu_max_us=%llu recent_p99_us=%llu", l->number,
-                        LOG_TEXT(pace_name(of)), (unsigned long long)longest_us,
-                        (unsigned long long)recent.cpu_max_us, (unsigned long long)recent.p99_us);
+            LOG(LANE_SLOW, &scope, "lane=%u what=%s clock_us=%llu recent_cpu_max_us=%llu recent_p99_us=%llu",
+                l->number, LOG_TEXT(pace_name(of)), (unsigned long long)longest_us,
+                (unsigned long long)recent.cpu_max_us, (unsigned long long)recent.p99_us);
         }
     }
 }

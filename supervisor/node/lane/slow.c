@@ -51,10 +51,9 @@ void lane_slow_tick(struct lane *l, uint64_t late_ms)
     if (l->slowness.is_slow) {
         atomic_fetch_or(&l->board->slow_lanes, 1u << l->number);
         atomic_store(&l->board->took_ms, l->slowness.took_ms);
-        logger_line(LOG_WARN, &scope, "node.slow", "lane=%u took_ms=%llu", l->number,
-                    (unsigned long long)l->slowness.took_ms);
+        LOG(NODE_SLOW, &scope, "lane=%u took_ms=%llu", l->number, (unsigned long long)l->slowness.took_ms);
     } else {
         atomic_fetch_and(&l->board->slow_lanes, ~(1u << l->number));
-        logger_line(LOG_INFO, &scope, "node.slow_no_more", "lane=%u", l->number);
+        LOG(NODE_SLOW_NO_MORE, &scope, "lane=%u", l->number);
     }
 }

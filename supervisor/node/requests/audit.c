@@ -487,7 +487,7 @@ void node_export_trouble(struct node *n, enum exporter_to to, const char *why)
     struct log_scope scope = node_scope(n);
     char *told = n->audit.not_exported[to];
     if (why[0] != '\0' && told[0] == '\0') {
-        logger_line(LOG_WARN, &scope, "audit.not_exported", "why=%s", LOG_TEXT(why));
+        LOG(AUDIT_NOT_EXPORTED, &scope, "why=%s", LOG_TEXT(why));
     }
     (void)snprintf(told, sizeof n->audit.not_exported[to], "%s", why);
 }

@@ -47,7 +47,7 @@ static void machine_failed(void *impl, enum sg_err err, const char *why)
     n->audit.leader = 0;
     n->audit.has_failed = true;
     (void)snprintf(n->audit.why, sizeof n->audit.why, "%s", why);
-    logger_line(LOG_ERROR, &scope, "audit.failed", "err=%s why=%s", sg_err_name(err), LOG_TEXT(why));
+    LOG_AT(LOG_ERROR, AUDIT_FAILED, &scope, "err=%s why=%s", sg_err_name(err), LOG_TEXT(why));
 }
 
 static const struct machine_ops audit_machine = {

@@ -58,8 +58,8 @@ static void log_end(const struct call *c)
 
     if (c->is_logged) {
         enum sg_err err = reply_decode(span_bytes(&c->encoded_reply), &a, &r);
-        logger_line(LOG_INFO, &scope, "request.done", "request=%" PRIx64 " err=%s", c->number,
-                    sg_err_name(err == SG_OK ? r.err : err));
+        LOG(REQUEST_DONE, &scope, "request=%" PRIx64 " err=%s", c->number,
+            sg_err_name(err == SG_OK ? r.err : err));
         arena_release(&a);
     }
 }

@@ -84,12 +84,12 @@ static void note(struct call *c, const char *missing)
         audit_refused(c, c->name, missing);
     }
     if (missing != NULL) {
-        logger_line(LOG_WARN, &scope, "request.refused", "request=%" PRIx64 " who=%s what=%s role=%s%s",
-                    c->number, LOG_TEXT(who), LOG_TEXT(call_name(c)), LOG_TEXT(missing), id);
+        LOG(REQUEST_REFUSED, &scope, "request=%" PRIx64 " who=%s what=%s role=%s%s", c->number, LOG_TEXT(who),
+            LOG_TEXT(call_name(c)), LOG_TEXT(missing), id);
     } else if (c->hops == 0 && verb_is_change(&c->node->options.verbs[c->request.kind].facts) &&
                c->request.kind != REQUEST_SUBMIT && c->request.kind != REQUEST_RESTORE_PIECE) {
-        logger_line(LOG_INFO, &scope, "request.change", "request=%" PRIx64 " who=%s what=%s%s", c->number,
-                    LOG_TEXT(who), LOG_TEXT(call_name(c)), id);
+        LOG(REQUEST_CHANGE, &scope, "request=%" PRIx64 " who=%s what=%s%s", c->number, LOG_TEXT(who),
+            LOG_TEXT(call_name(c)), id);
         c->is_logged = true;
     }
 }

@@ -1,3 +1,4 @@
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 
@@ -71,4 +72,27 @@ const char *view_node(const struct view *v, uint64_t id, char buffer[24])
     }
     (void)snprintf(buffer, 24, "%llu", (unsigned long long)id);
     return buffer;
+}
+
+/* As many stars for every account, so that they do not tell its length. */
+#define MASK "******"
+#define MASKED_SIZE_MIN 8 /* Of a shorter account the last four would be most of it. */
+#define MASK_SHOWN 4
+
+json_t *view_account(struct span account, bool reveal)
+{
+    char masked[sizeof MASK + MASK_SHOWN];
+    int shown = account.n < MASKED_SIZE_MIN ? 0 : MASK_SHOWN;
+
+    if (reveal) {
+        return view_text(account);
+    }
+    (void)snprintf(masked, sizeof masked, MASK "%.*s", shown,
+                   shown == 0 ? "" : (const char *)account.p + account.n - MASK_SHOWN);
+    return view_text(span_str(masked));
+}
+
+json_t *view_trace_number(uint64_t trace)
+{
+    return json_sprintf("%015" PRIu64, trace);
 }

@@ -7,24 +7,6 @@
 #include "supervisor/verbs/views/view_parts.h"
 #include "proto/traceparent.h"
 
-#define MASK "******"
-#define MASKED_SIZE_MIN 8 /* Of a shorter account the last four would be most of it. */
-#define MASK_SHOWN 4
-
-/* As many stars for every account, so that they do not tell its length. */
-json_t *view_account(struct span account, bool reveal)
-{
-    char masked[sizeof MASK + MASK_SHOWN];
-    int shown = account.n < MASKED_SIZE_MIN ? 0 : MASK_SHOWN;
-
-    if (reveal) {
-        return view_text(account);
-    }
-    (void)snprintf(masked, sizeof masked, MASK "%.*s", shown,
-                   shown == 0 ? "" : (const char *)account.p + account.n - MASK_SHOWN);
-    return view_text(span_str(masked));
-}
-
 enum sg_err view_content(const struct view *v, const struct transfer_row *row, struct arena *a,
                          struct transfer *t)
 {
