@@ -231,7 +231,7 @@ paths:
       operationId: getTransfersAbaId
       tags: [payments]
       summary: Show one payment
-      description: Needs the role `read`.
+      description: Needs the role `read`, or `submit` for the caller's own payment.
       parameters:
       - name: aba
         in: path
@@ -323,7 +323,7 @@ paths:
       operationId: getTransfersAbaIdTrace
       tags: [payments]
       summary: Show a payment's history, from acceptance to the bank
-      description: Needs the role `read`.
+      description: Needs the role `read`, or `submit` for the caller's own payment.
       parameters:
       - name: aba
         in: path

@@ -33,6 +33,16 @@ static const struct wire_message traced_message = {
     WIRE_TABLE(traced_fields),
     .size = sizeof(struct command_traced),
 };
+static const struct wire_field submitter_fields[] = {
+    {1, WIRE_U32, offsetof(struct command_submitter, place), 0, REQUEST_TRANSFERS_MAX},
+    {2, WIRE_U32, offsetof(struct command_submitter, count), 1, REQUEST_TRANSFERS_MAX},
+    {3, WIRE_SPAN, offsetof(struct command_submitter, name), 1, CALLER_SIZE - 1},
+};
+static const struct wire_message submitter_message = {
+    &shardgate__v1__submitter__descriptor,
+    WIRE_TABLE(submitter_fields),
+    .size = sizeof(struct command_submitter),
+};
 static const struct wire_field submit_fields[] = {
     {1, WIRE_MANY, AT(submit.transfers), 0, REQUEST_TRANSFERS_MAX, &transfer_bounded_message,
      AT(submit.transfers_count)},
@@ -41,6 +51,8 @@ static const struct wire_field submit_fields[] = {
     {4, WIRE_U32, AT(submit.day), 0, DAY_MAX},
     {5, WIRE_SPAN, AT(submit.receivers), 0, (size_t)REQUEST_TRANSFERS_MAX *RECEIVER_SIZE},
     {6, WIRE_MANY, AT(submit.traced), 0, REQUEST_TRANSFERS_MAX, &traced_message, AT(submit.traced_count)},
+    {7, WIRE_MANY, AT(submit.submitters), 0, REQUEST_TRANSFERS_MAX, &submitter_message,
+     AT(submit.submitters_count)},
 };
 static const struct wire_field rekey_fields[] = {
     {1, WIRE_U32, AT(rekey.key), 1, KEYS_MAX},

@@ -116,6 +116,12 @@ struct command_traced {
     struct span trace;
 };
 
+/* Consecutive transfers of a SUBMIT, and who submitted them. */
+struct command_submitter {
+    uint32_t place, count;
+    struct span name;
+};
+
 enum screen_verdict { SCREEN_HOLD = 1, SCREEN_RELEASE, SCREEN_REFUSE };
 
 enum hook_step {
@@ -224,6 +230,8 @@ struct command {
             uint32_t day; /* The local day, where settings count by days; 0: that of the time in UTC. */
             struct command_traced *traced; /* By place. */
             size_t traced_count;
+            struct command_submitter *submitters; /* By place. From LEVEL_CALLERS on. */
+            size_t submitters_count;
         } submit;
         struct {
             uint32_t key;         /* With which the ciphers were made. */

@@ -28,7 +28,8 @@
  *                         endpoints of a program that has the node inside; groups that sleep;
  *                         trace numbers that are kept
  *   3      0.3.0          payments of level 1 are reversed as they were sent, are not left behind by
- *                         the limit on micro-entry debits, and stay out of return rates
+ *                         the limit on micro-entry debits, and stay out of return rates;
+ *                         payments record their submitter
  *
  * Levels 1 and 2 are released: their rules never change.
  *
@@ -183,7 +184,7 @@
 /* A return counts for the rates only if its debit did. */
 #define LEVEL_RATES_SENT 3u
 
-/* Every node limits its answers to what the caller may see. */
+/* Every node limits its answers to what the caller may see, and a payment can record who submitted it. */
 #define LEVEL_CALLERS 3u
 
 /* The first program that speaks a level, "0.2.0"; NULL: not known to this one. */

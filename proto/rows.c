@@ -45,6 +45,7 @@ static const struct wire_field transfer_fields[] = {
     {62, WIRE_U64, TRANSFER_AT(held_again_index), 0, UINT64_MAX},
     {63, WIRE_SPAN, TRANSFER_AT(prenote), 0, TRANSFER_ID_SIZE_MAX},
     {64, WIRE_U64, TRANSFER_AT(doubts_count), 0, UINT64_MAX},
+    {65, WIRE_SPAN, TRANSFER_AT(submitter), 0, CALLER_SIZE - 1},
 };
 
 #define FORMER_AT(member) offsetof(struct former_row, member)
@@ -339,7 +340,7 @@ static bool draft_is_valid(const void *in)
 }
 
 /* The highest field that each level has. */
-static const uint8_t transfer_last[] = {0, 10, 64, 64};
+static const uint8_t transfer_last[] = {0, 10, 64, 65};
 static const uint8_t former_last[] = {0, 1, 6, 6};
 static const uint8_t fold_last[] = {0, 4, 5, 5};
 static const uint8_t window_last[] = {0, 19, 20, 20};
@@ -556,10 +557,11 @@ static const struct wire_field block_fields[] = {
     {4, WIRE_SPAN, BLOCK_AT(stream), 0, STREAM_NAME_SIZE_MAX},
     {5, WIRE_SPANS, BLOCK_AT(encoded), 1, BLOCK_TRANSFERS_MAX, .beside = BLOCK_AT(count)},
     {6, WIRE_SPANS, BLOCK_AT(receivers), 0, BLOCK_TRANSFERS_MAX, .beside = BLOCK_AT(receivers_count)},
+    {7, WIRE_SPAN, BLOCK_AT(submitter), 0, CALLER_SIZE - 1},
 };
 
 /* The highest field that each level has. */
-static const uint8_t block_last[] = {0, 1, 6, 6};
+static const uint8_t block_last[] = {0, 1, 6, 7};
 
 static bool block_is_valid(const void *in)
 {

@@ -66,6 +66,7 @@ struct transfer_row {
     struct span
         prenote; /* Id of the prenote that it waits for by the setting, as if it had after_prenote; or empty. */
     uint64_t doubts_count; /* Open exceptions that say that it came back. */
+    struct span submitter; /* The user or service that submitted it; empty: not recorded. */
 };
 /* A payment in a file that the bank has rejected, as it was there. */
 struct former_row {
@@ -87,6 +88,7 @@ struct block_row {
     uint64_t index;
     int64_t accepted_ms;
     struct span stream;
+    struct span submitter;
     struct span *encoded; /* transfer_encode(); empty: it was removed. */
     size_t count;
     struct span *receivers;

@@ -104,7 +104,8 @@ def tag_of(path: str) -> str:
 
 
 def role_of(route: Json) -> str:
-    return f"`{route['role']}`" if route["role"] else ""
+    own = ", or `submit` for the caller's own payment" if route["is_for_submitter"] else ""
+    return f"`{route['role']}`{own}" if route["role"] else ""
 
 
 def argument_schema(argument: Json) -> Json:

@@ -15,6 +15,7 @@ struct shard_submit {
     /* Check only: the results are those of a real submission, but nothing is proposed or stored. Payments that it would
      * accept have the index 0. */
     bool is_dry_run;
+    struct span submitter; /* Recorded with each new payment, and as valid as these; may be empty. */
     /* SG_OK: results (transfers_count of them, borrowed for the call, or kept by shard_submit_keep()) are set.
      * SG_NOTLEADER, SG_BUSY, SG_UNAVAILABLE (no settings yet): nothing was taken.
      * SG_UNKNOWN: ask again with the same ids; they fold. */

@@ -473,6 +473,24 @@ static void trace(const struct submit_entry *e, struct command *c, struct arena 
     }
 }
 
+/* Name the submitters of the entry's transfers. Consecutive requests of one submitter share a range. */
+static void add_submitters(const struct submit_entry *e, struct command *c, struct arena *a)
+{
+    struct command_submitter *last = NULL;
+    c->submit.submitters = arena_array(a, e->parts_count, sizeof *c->submit.submitters);
+    for (size_t i = 0; i < e->parts_count && c->level >= LEVEL_CALLERS; i++) {
+        const struct part *p = &e->parts[i];
+        if (p->submit->submitter.n == 0) {
+            last = NULL;
+        } else if (last != NULL && span_eq(last->name, p->submit->submitter)) {
+            last->count += (uint32_t)p->count;
+        } else {
+            last = &c->submit.submitters[c->submit.submitters_count++];
+            *last = (struct command_submitter){(uint32_t)p->first, (uint32_t)p->count, p->submit->submitter};
+        }
+    }
+}
+
 static enum sg_err entry_encode(struct submit_entry *e)
 {
     struct arena a = ARENA_INIT;
@@ -487,6 +505,7 @@ static enum sg_err entry_encode(struct submit_entry *e)
         c.submit.day = (uint32_t)zone_local(d->zone, c.time_ms).day.n; /* knows_today() */
     }
     trace(e, &c, &a);
+    add_submitters(e, &c, &a);
     enum sg_err err = encrypt_submit(e->queue->env, e->queue->key, &c, &a);
     if (err == SG_OK) {
         command_encode(&c, &e->encoded);

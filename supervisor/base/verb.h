@@ -56,6 +56,7 @@ struct verb_facts {
     enum verb_repeat repeat;
     enum verb_right right;
     enum verb_scope scope; /* Read it with verb_scope(). */
+    bool is_for_submitter; /* The role submit is enough: the view shows only the caller's own payment. */
     uint32_t four_eyes; /* Of a shard's command: the bit of enum eyes_class under which it needs approval. */
 };
 

@@ -1,5 +1,6 @@
 """Users, services and their tokens, over the real client port."""
 
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -61,7 +62,8 @@ def test_each_verb_wants_the_role_of_the_table():
                 aba = A if where in ("VERB_REPLICA", "VERB_LEADER") else None
                 error, text = port.ask(number[kind], aba, timeout_ms=200)
                 refused = error == "refused" and "it needs the role" in text
-                may = role in (needed, "admin") or kind == "REQUEST_PING"
+                is_own = role == "submit" and kind in ("REQUEST_TRANSFERS_SHOW", "REQUEST_TRANSFERS_TRACE")
+                may = role in (needed, "admin") or kind == "REQUEST_PING" or is_own
                 if refused == may:
                     wrong.append(f"{role} {kind}: {error} {text}")
                 if refused and text != (f"service/{role} may not do this: it needs the role {needed}, "
@@ -206,6 +208,38 @@ def test_two_persons_for_one_act():
         same(bank.files(), [], "files at the bank")
         leader.start()
         c.wait_up(leader)
+        c.hashes_equal(A)
+
+
+def test_a_submitter_reads_only_its_own_payments():
+    with Cluster(tls=True) as c:
+        governed(c)
+        for name in ("ann", "ben"):
+            c.init("--certificate", f"user/{name}")
+            c.run("users", "add", name, "--roles", "submit")
+        own, others, admins = transfers(A, 3), transfers(A, 2), transfers(A, 1)
+        follower = c.others(c.leader(A))[:1]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            list(pool.map(lambda batch, user: c.accept(batch, user=user, to=follower), (own, others, admins), ("ann", "ben", "admin")))
+        same([r["outcome"] for r in c.submit(others, user="ann")], ["folded"] * 2, "a replay by another user")
+
+        def check_reads():
+            for verb in ("show", "trace"):
+                shown = c.ask("transfers", verb, own[1]["id"], "--shard", A, user="ann", to=follower)
+                same((shown["amount"], shown["account"]), (own[1]["amount"], "******"), f"{verb} of her own payment")
+                said = {c.run("transfers", verb, name, "--shard", A, user="ann", status=1).stderr
+                        for name in (others[0]["id"], admins[0]["id"], "none")}
+                same(len(said), 1, f"the answers for payments of others and for one that does not exist: {said}")
+                c.run("transfers", verb, own[1]["id"], "--shard", A, "--reveal", user="ann", status=4)
+            c.run("transfers", "list", A, user="ann", status=4)
+            return shown
+
+        check_reads()
+        c.run("windows", "close", A)
+        c.wait_files(A, "uploaded")
+        trace = check_reads()
+        same([step["text"] for step in trace["steps"] if step["what"] == "sealed"], [""], "the totals of the file")
+        same(c.ask("transfers", "show", own[1]["id"], "--shard", A, user="ann")["trace_number"], trace["trace_number"], "its trace number")
         c.hashes_equal(A)
 
 

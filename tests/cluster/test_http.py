@@ -257,6 +257,8 @@ def test_roles_and_tokens():
         refused = ask(node, "POST", "/v1/transfers", transfer(A), headers=secrets["prometheus"], tls=identity(c))
         same((refused.status, refused.json()["code"]), (403, "refused"), "who only looks pays")
         check("submit" in refused.json()["detail"], f"it names the role: {refused.text}")
+        same(ask(node, "POST", "/v1/transfers", own := transfer(A), headers=secrets["payroll"], tls=identity(c)).status, 201, "another one")
+        same(get(node, f"/v1/transfers/{A}/{own['id']}", headers=secrets["payroll"], tls=identity(c)).json()["account"], "******", "its own")
         refused = get(node, f"/v1/transfers/{A}", 403, headers=secrets["payroll"], tls=identity(c)).json()
         same((refused["code"], refused["title"]), ("refused", "not allowed"), "the answer to a missing role")
         page_for_each(c, node, secrets)

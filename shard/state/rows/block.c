@@ -36,6 +36,7 @@ static void fill(uint64_t first, const struct block_row *b, size_t place, struct
         .encoded = b->encoded[place],
         .receiver = b->receivers_count > 0 ? b->receivers[place] : SPAN_NONE,
         .stream = b->stream,
+        .submitter = b->submitter,
     };
 }
 
@@ -50,15 +51,16 @@ bool block_add(struct block_draft *d, const struct transfer_row *row, uint32_t k
         struct span *encoded = b->encoded != NULL ? b->encoded : arena_array(a, BLOCK_TRANSFERS_MAX, span);
         struct span *receivers =
             b->receivers != NULL ? b->receivers : arena_array(a, BLOCK_TRANSFERS_MAX, span);
-        *d = (struct block_draft){.first = row->seq, .key = key};
+        *d = (struct block_draft){.first = row->seq, .key = key, .size = row->submitter.n};
         *b = (struct block_row){.index = row->index,
                                 .accepted_ms = row->accepted_ms,
                                 .stream = row->stream,
+                                .submitter = row->submitter,
                                 .encoded = encoded,
                                 .receivers = receivers};
     } else if (row->seq != d->first + b->count || b->count == BLOCK_TRANSFERS_MAX ||
                d->size + size > BLOCK_SIZE_MAX_BYTES || d->key != key || !span_eq(b->stream, row->stream) ||
-               (b->receivers_count > 0) != (row->receiver.n > 0)) {
+               !span_eq(b->submitter, row->submitter) || (b->receivers_count > 0) != (row->receiver.n > 0)) {
         return false;
     }
     b->encoded[b->count++] = row->encoded;
@@ -161,6 +163,7 @@ enum sg_err block_get(struct rows *r, uint64_t seq, struct arena *a, struct tran
     out->encoded = arena_dup(a, out->encoded);
     out->receiver = arena_dup(a, out->receiver);
     out->stream = arena_dup(a, out->stream);
+    out->submitter = arena_dup(a, out->submitter);
     return SG_OK;
 }
 

@@ -12,8 +12,9 @@
 
 /* What one SUBMIT has done so far. */
 struct state_submission {
-    size_t known_at;  /* The next of command.submit.known, */
-    size_t traced_at; /* and of command.submit.traced. */
+    size_t known_at;     /* The next of command.submit.known, */
+    size_t traced_at;    /* and of command.submit.traced. */
+    size_t submitter_at; /* The next of command.submit.submitters. */
     struct settings settings;
     struct reversal_past past;
     struct exposure exposure;
@@ -185,6 +186,18 @@ static struct span traced(const struct apply *a, struct state_submission *s)
     return is_of_it ? t[s->traced_at].trace : SPAN_NONE;
 }
 
+/* Return who submitted the transfer at hand, or an empty span if the command does not say. */
+static struct span submitter(const struct apply *a, struct state_submission *s)
+{
+    const struct command_submitter *all = a->command->submit.submitters;
+    size_t count = a->command->level >= LEVEL_CALLERS ? a->command->submit.submitters_count : 0;
+    while (s->submitter_at < count && all[s->submitter_at].place + all[s->submitter_at].count <= s->place) {
+        s->submitter_at++;
+    }
+    return s->submitter_at < count && all[s->submitter_at].place <= s->place ? all[s->submitter_at].name
+                                                                             : SPAN_NONE;
+}
+
 /* Most are: nothing is known of such a one but how it came. */
 static bool is_like_others(const struct apply *a, const struct transfer *t, const struct transfer_row *row)
 {
@@ -241,6 +254,7 @@ static enum sg_err store_accepted(struct apply *a, struct state_submission *s, c
         .stream = s->stream,
         .traced = traced(a, s),
         .prenote = prenote,
+        .submitter = submitter(a, s),
     };
     struct fold_row fold = {.seq = row.seq, .index = a->index};
     if (a->command->level < LEVEL_BLOCKS) {

@@ -135,6 +135,20 @@ void rights_sight(const struct call *c, struct sight *out)
     }
 }
 
+struct span rights_submitter(const struct call *c)
+{
+    return has(c, RIGHT_SUBMIT) && !has(c, RIGHT_READ) ? span_str(c->name) : SPAN_NONE;
+}
+
+/* Return true if the role submit is enough, because the answer is limited to the caller's own payments. A node of an
+ * earlier version would not limit it. */
+static bool reads_own_payment(const struct call *c)
+{
+    return c->node->options.verbs[c->request.kind].facts.is_for_submitter &&
+           rights_submitter(c).n > 0 && !request_flag(&c->request, "reveal") &&
+           c->node->model->level.level >= LEVEL_CALLERS;
+}
+
 /* Who he is and what he may, as this node's catalog has it. */
 static void recognise(struct call *c, struct known_caller *k)
 {
@@ -188,7 +202,7 @@ static bool judge(struct call *c, const struct known_caller *k)
             return false;
         }
         needed = has(c, needed) && request_flag(&c->request, "reveal") ? RIGHT_REVEAL : needed;
-        if (!rights_have(c, needed)) {
+        if (!reads_own_payment(c) && !rights_have(c, needed)) {
             return false;
         }
         if (k->user != NULL && k->user->routing_numbers_count > 0 && !is_in_scope(c, k)) {

@@ -19,6 +19,10 @@ bool rights_have(struct call *c, enum verb_right right);
 /* Find the routing numbers that an authorized caller may see. Call on lane 0. */
 void rights_sight(const struct call *c, struct sight *out);
 
+/* Return the name of an authorized caller who may submit but not read, and otherwise an empty span. Such a caller's
+ * payments record the name, and the caller sees only the payments that have it. The span is c's. */
+struct span rights_submitter(const struct call *c);
+
 /* Who asks, on the way from node to node. Spans are c's. */
 void rights_pass_on(const struct call *c, struct message_forward *f);
 void rights_take(struct call *c, const struct message_forward *f);

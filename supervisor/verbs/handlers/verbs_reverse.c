@@ -8,6 +8,7 @@
 
 #include "proto/level.h"
 #include "shard/state/state.h"
+#include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/verbs.h"
 
@@ -182,8 +183,10 @@ static void taken(struct work *w)
     } else if (r->next_count == 0) {
         go_on(c);
     } else {
-        c->exec.submit =
-            (struct shard_submit){.transfers = r->next, .transfers_count = r->next_count, .done = some_done};
+        c->exec.submit = (struct shard_submit){.transfers = r->next,
+                                               .transfers_count = r->next_count,
+                                               .submitter = rights_submitter(c),
+                                               .done = some_done};
         shard_submit(s->shard, &c->exec.submit);
     }
 }

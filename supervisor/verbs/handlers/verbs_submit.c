@@ -1,6 +1,7 @@
 /* transfers submit: payments to the shard's queue, and what became of them. On the shard's lane, this node leads. */
 #include "proto/base/mem.h"
 #include "proto/traceparent.h"
+#include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/metrics/refusals.h"
 #include "supervisor/verbs/verbs.h"
@@ -84,6 +85,7 @@ void verb_submit(struct call *c, struct lane_slot *s)
         .transfers_count = is_dry_run ? c->request.dry_run_count : c->request.transfers_count,
         .is_dry_run = is_dry_run,
         .trace = is_traced ? span_of(trace, TRACE_SIZE) : SPAN_NONE,
+        .submitter = rights_submitter(c),
         .done = submit_done,
     };
     c->exec.number = s->group;

@@ -23,9 +23,10 @@ struct view {
     struct aba routing_number;
     bool reveal;
     const struct sight *sight; /* Limits the audit trail to the caller's routing numbers; NULL: no limit. */
-    size_t limit;     /* Rows; 0: LIST_ROWS_DEFAULT. */
-    const char *node; /* Name of the node that answers; NULL: none (offline). */
-    uint64_t term;    /* The one this replica has stored, when there are no live figures; 0: unknown. */
+    struct span submitter; /* Limits transfers show and trace to this caller's payments; empty: no limit. */
+    size_t limit;          /* Rows; 0: LIST_ROWS_DEFAULT. */
+    const char *node;      /* Name of the node that answers; NULL: none (offline). */
+    uint64_t term;         /* The one this replica has stored, when there are no live figures; 0: unknown. */
     const struct zone *(*zone)(void *impl, struct span name); /* A time zone by name; impl: zone_impl. */
     void *zone_impl;
     struct batch_cache *batch_cache; /* The node's; NULL: none (offline). */

@@ -67,6 +67,7 @@ static enum sg_err add_file(struct view *v, json_t *steps, const struct file_row
 {
     uint64_t seen = 0;
     bool more = false;
+    size_t first = json_array_size(steps);
     enum sg_err err = add_events(v, steps, f->seal.name, f->seal_index, &seen, &more);
     if (err == SG_OK && more) {
         err = add_events(v, steps, f->seal.name, f->attempt, &seen, &more);
@@ -74,6 +75,10 @@ static enum sg_err add_file(struct view *v, json_t *steps, const struct file_row
     if (err == SG_OK && f->state == FILE_UPLOADED && !has_step(steps, "uploaded") &&
         !has_step(steps, "resolved")) {
         step(steps, "uploaded", f->uploaded_ms, 0, span_str(file_evidence(f)));
+    }
+    /* The texts of a file's events have its totals, which include the payments of others. */
+    for (size_t i = first; v->submitter.n > 0 && i < json_array_size(steps); i++) {
+        view_add(json_array_get(steps, i), "text", json_string(""));
     }
     return err;
 }

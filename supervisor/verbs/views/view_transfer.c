@@ -223,6 +223,14 @@ bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct 
     char text[TRANSFER_ID_SIZE_MAX + 1];
     enum sg_err err = state_transfer_by_id(v->rows, id, a, row);
 
+    /* Another caller's payment gets the same answer as one that does not exist. */
+    if (v->submitter.n > 0 &&
+        (err == SG_NOTFOUND || (err == SG_OK && !span_eq(row->submitter, v->submitter)))) {
+        return view_fail(
+            v, SG_NOTFOUND,
+            SPAN_FMT " has submitted no payment with this id. Reading other payments needs the role read.",
+            SPAN_ARG(v->submitter));
+    }
     if (err == SG_OK) {
         err = view_content(v, row, a, t);
     }
@@ -232,15 +240,29 @@ bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct 
     return err == SG_OK || view_fail(v, err, "transfer %s cannot be read", span_cstr(id, text, sizeof text));
 }
 
+/* Set *out to a payment's 15-digit trace number, or leave it if there is none. Return false with v->err. */
+static bool find_trace_number(struct view *v, const struct transfer_row *row, struct arena *a, uint64_t *out)
+{
+    struct file_row f;
+    enum sg_err err = row->file == 0 ? SG_NOTFOUND : state_file(v->rows, row->file, a, &f);
+    err = err == SG_OK ? state_trace_number(v->rows, &f.seal, row->trace, out) : err;
+    /* SG_NOTFOUND: its file is still being sealed, or retention has removed it. */
+    return err == SG_OK || err == SG_NOTFOUND || view_fail(v, err, "the payment's file cannot be read");
+}
+
 json_t *view_transfer(struct view *v, struct span id)
 {
     struct arena a = ARENA_INIT;
     struct transfer_row row = {.seq = 0};
     struct transfer t = {.id = SPAN_NONE};
+    uint64_t trace_number = 0;
     json_t *o = NULL;
 
-    if (view_transfer_find(v, id, &a, &row, &t)) {
+    if (view_transfer_find(v, id, &a, &row, &t) && find_trace_number(v, &row, &a, &trace_number)) {
         o = view_transfer_row(v, &row, &t);
+        if (trace_number != 0) {
+            view_add(o, "trace_number", view_trace_number(trace_number));
+        }
         view_add(o, "v", json_integer(1));
     }
     arena_release(&a);

@@ -54,7 +54,8 @@ static void each_verb_wants_its_role(void **state)
             char who[64];
             (void)snprintf(who, sizeof who, "service/%s", verb_right_name((enum verb_right)right));
             node_world_as(w, who);
-            bool may = right == f->right || right == RIGHT_ADMIN || kind == REQUEST_PING;
+            bool may = right == f->right || right == RIGHT_ADMIN || kind == REQUEST_PING ||
+                       (right == RIGHT_SUBMIT && f->is_for_submitter);
             struct request r = {.kind = (enum request_kind)kind, .timeout_ms = 50};
             bool is_of_shard = f->where == VERB_REPLICA || f->where == VERB_LEADER || f->where == VERB_EITHER;
             r.routing_number.n = is_of_shard ? ABA_A : 0;
