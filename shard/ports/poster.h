@@ -52,7 +52,7 @@ struct post {
     uint32_t left_ms;               /* After it an answer is of no use; 0: it always is. */
     const struct event_row *events; /* One of these: what happened, in order; */
     size_t events_count;
-    const struct event_refs *refs; /* with the payments that each is about (NULL with a receipt); */
+    const struct event_refs *refs;   /* with the payments that each is about (NULL with a receipt); */
     const struct receipt *receipt;   /* the same of one file, for who wants nothing else; NULL: none; */
     struct post_question *questions; /* or payments that it is asked about. */
     size_t questions_count;

@@ -114,8 +114,8 @@ const struct verb_spec *verb_sending(enum request_kind kind);
 
 /* Return the argument that follows previous, or the first one if previous is NULL. Return NULL at the end. */
 const struct verb_arg *verb_arg_next(const struct verb_arg *args, const struct verb_arg *previous);
-#define FOR_EACH_ARG(arg, args)                                                 \
-    for (const struct verb_arg *arg = verb_arg_next(args, NULL); (arg) != NULL; \
+#define FOR_EACH_ARG(arg, args)                                                   \
+    for (const struct verb_arg *(arg) = verb_arg_next(args, NULL); (arg) != NULL; \
          (arg) = verb_arg_next(args, arg))
 
 /* Return the argument that this option gives, or NULL. */

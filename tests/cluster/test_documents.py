@@ -136,7 +136,7 @@ def pay(r, c):
 def operate(r, c):
     c.run("pause", "--reason", "leaders stay where the documents put them")
     c.lead(A, c.nodes[0])
-    for begin in ("ping 127.0.0.1:7411", "upgrade status", "shards top", "shards hold", "leader transfer", "replica distrust"):
+    for begin in ("ping 127.0.0.1:7411", "upgrade status", "shards top", "shards hold", "leader transfer", "replica rebuild"):
         r.types(begin)
     r.types("ping 127.0.0.1:7499", status=1)
     c.hashes_equal(A)

@@ -24,8 +24,8 @@ DRILLS = ("leader-kill", "pause", "partition", "quorum-loss")
 
 
 def listed(c):
-    """{verb: may it read a directory?} of `shardgate help`, without aliases."""
-    return {verb["name"]: verb["offline"] for verb in c.ask("help")["verbs"] if "alias_of" not in verb}
+    """{verb: may it read a directory?} of `shardgate help`."""
+    return {verb["name"]: verb["offline"] for verb in c.ask("help")["verbs"]}
 
 
 class Operator:
@@ -64,6 +64,7 @@ def look(do, c):
     do("bench disk", "--timeout", "50ms")
     do("bench submit", TEST, "--limit", 20)
     do("export", is_document=False)
+    do("config export", is_document=False)
     for verb in ("journal dump", "journal check"):
         do(verb, c.nodes[0].dir)
 
@@ -80,6 +81,8 @@ def steer(do, c):
     do("shards prefer", A, first)
     do("shards prefer", A, "none")
     do("drain", first, "--reason", "a test", "--ttl", "1h")
+    do("nodes undrain", first)
+    do("nodes drain", first, "--reason", "a test", "--ttl", "1h")
     check(c.leader(A).name != first, "a drained node leads")
     do("undrain", first)
     do("rebalance")
@@ -162,6 +165,8 @@ def offline(do, c, node):
     for verb in ("shards show", "replica list", "leader history", "events", "log dump", "log verify", "fsck", "hash"):
         do(verb, A, "--data-dir", node.dir)
     do("shards list", "--data-dir", node.dir)
+    for verb in ("config export", "export"):
+        do(verb, "--data-dir", node.dir, is_document=False)
     do("compact", "--data-dir", node.dir)
 
 

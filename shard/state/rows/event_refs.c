@@ -15,7 +15,8 @@ struct lookup {
     uint64_t next_seq;    /* Follows the payments of the last transfer.accepted; 0 before the first. */
 };
 
-enum sg_err state_trace_number(struct rows *r, const struct command_seal *file, uint32_t sequence, uint64_t *out)
+enum sg_err state_trace_number(struct rows *r, const struct command_seal *file, uint32_t sequence,
+                               uint64_t *out)
 {
     struct arena a = ARENA_INIT;
     struct settings s;
@@ -127,7 +128,8 @@ static enum sg_err find_sealed(struct lookup *l, const struct event_row *e, stru
     }
     err = state_trace_number(l->rows, &f.seal, f.seal.trace_start, &out->first_trace);
     if (err == SG_OK) {
-        uint32_t count = f.seal.trace_last != 0 ? f.seal.trace_last - f.seal.trace_start + 1 : f.seal.totals.entries;
+        uint32_t count =
+            f.seal.trace_last != 0 ? f.seal.trace_last - f.seal.trace_start + 1 : f.seal.totals.entries;
         out->last_trace = out->first_trace + count - 1;
     }
     return err;

@@ -18,8 +18,8 @@ struct event_refs {
 
 /* Look up the references of count events, given in cursor order. *out has count entries in a.
  * Errors: SG_CORRUPT, SG_IO. */
-MUST_USE enum sg_err state_event_refs(struct rows *r, const struct event_row *events, size_t count, struct arena *a,
-                                      struct event_refs **out);
+MUST_USE enum sg_err state_event_refs(struct rows *r, const struct event_row *events, size_t count,
+                                      struct arena *a, struct event_refs **out);
 
 /* Set *out to the 15-digit trace number with this sequence part in a file. Errors: SG_NOTFOUND, SG_CORRUPT, SG_IO. */
 MUST_USE enum sg_err state_trace_number(struct rows *r, const struct command_seal *file, uint32_t sequence,

@@ -144,9 +144,8 @@ struct span rights_submitter(const struct call *c)
  * earlier version would not limit it. */
 static bool reads_own_payment(const struct call *c)
 {
-    return c->node->options.verbs[c->request.kind].facts.is_for_submitter &&
-           rights_submitter(c).n > 0 && !request_flag(&c->request, "reveal") &&
-           c->node->model->level.level >= LEVEL_CALLERS;
+    return c->node->options.verbs[c->request.kind].facts.is_for_submitter && rights_submitter(c).n > 0 &&
+           !request_flag(&c->request, "reveal") && c->node->model->level.level >= LEVEL_CALLERS;
 }
 
 /* Who he is and what he may, as this node's catalog has it. */

@@ -59,7 +59,8 @@ void verb_users_list(struct call *c, struct lane_slot *slot)
     (void)slot;
     for (size_t i = 0; i < all->users_count; i++) {
         struct span name = all->users[i].name;
-        if ((only.n == 0 || span_eq(name, only)) && name.n >= kind.n && span_eq(span_of(name.p, kind.n), kind)) {
+        if ((only.n == 0 || span_eq(name, only)) && name.n >= kind.n &&
+            span_eq(span_of(name.p, kind.n), kind)) {
             view_append(list, user_json(&all->users[i]));
         }
     }

@@ -61,8 +61,8 @@ void verb_op_list(struct call *c, struct lane_slot *slot)
     }
     for (size_t i = 0; i < m->operations_count; i++) {
         if (sight_has(&sight, all[i]->routing_number)) {
-view_append(list, operation_json(c->node, all[i]));
-}
+            view_append(list, operation_json(c->node, all[i]));
+        }
     }
     call_document(c, json_pack("{s:i,s:o}", "v", 1, "operations", list));
 }
@@ -79,7 +79,8 @@ void verb_op_show(struct call *c, struct lane_slot *slot)
     rights_sight(c, &sight);
     for (size_t i = 0; i < m->operations_count; i++) {
         bool is_meant = shard.n == 0 || shard.n == m->operations[i].routing_number.n;
-        if (is_meant && sight_has(&sight, m->operations[i].routing_number) && span_eq(m->operations[i].name, name)) {
+        if (is_meant && sight_has(&sight, m->operations[i].routing_number) &&
+            span_eq(m->operations[i].name, name)) {
             json_t *o = operation_json(c->node, &m->operations[i]);
             const struct catalog_shard *s = catalog_model_shard(m, m->operations[i].routing_number);
             if (m->operations[i].kind == OPERATION_RESTORE && s != NULL) { /* Who is given the backup. */

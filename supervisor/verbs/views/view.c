@@ -75,7 +75,6 @@ const char *view_node(const struct view *v, uint64_t id, char buffer[24])
 }
 
 /* As many stars for every account, so that they do not tell its length. */
-#define MASK "******"
 #define MASKED_SIZE_MIN 8 /* Of a shorter account the last four would be most of it. */
 #define MASK_SHOWN 4
 

@@ -13,8 +13,8 @@ static bool is_asked_for(struct span wanted, struct span text)
 static bool is_wanted(const struct view *v, const struct view_args *args, const struct audit_record *r)
 {
     char time[TIME_TEXT_SIZE];
-    return (v->sight == NULL || sight_has(v->sight, r->routing_number)) && r->kind != AUDIT_OUTCOME && r->kind != AUDIT_SIGNED && is_asked_for(args->by, r->who) &&
-           is_asked_for(args->verb, r->verb) &&
+    return (v->sight == NULL || sight_has(v->sight, r->routing_number)) && r->kind != AUDIT_OUTCOME &&
+           r->kind != AUDIT_SIGNED && is_asked_for(args->by, r->who) && is_asked_for(args->verb, r->verb) &&
            (args->since.n == 0 || span_cmp(span_str(time_text(r->time_ms, time)), args->since) >= 0);
 }
 

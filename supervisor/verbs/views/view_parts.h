@@ -6,6 +6,9 @@
 #include "supervisor/base/batch_cache.h"
 #include "supervisor/verbs/views/view.h"
 
+/* Stands for the hidden part of an account number, and for a field that is encrypted. */
+#define MASK "******"
+
 size_t view_limit(const struct view *v);
 /* Takes rows; {"v":1,key:rows,"next","more"}. */
 json_t *view_page(const char *key, json_t *rows, uint64_t next, bool more);

@@ -44,7 +44,8 @@ static void each_bad_field_is_listed_once(void **state)
     t.name = span_str("A NAME THAT IS FAR TOO LONG");
     assert_bad_fields(&t, "rdfi amount name");
     t = (struct transfer){.effective_date = DAY_NONE};
-    assert_bad_fields(&t, "id routing_number originator sec entry_description side account_type rdfi account amount");
+    assert_bad_fields(
+        &t, "id routing_number originator sec entry_description side account_type rdfi account amount");
 }
 
 static void a_bad_class_hides_only_its_own_rules(void **state)
@@ -99,7 +100,8 @@ static void each_text_is_checked_for_size_and_level(void **state)
         assert_int_equal(transfer_check(LEVEL_MAX, &t, why, sizeof why), SG_INVALID);
         value->n = 1;
         if (transfer_field_level(f->field) > LEVEL_MIN) {
-            assert_int_equal(transfer_check(transfer_field_level(f->field) - 1, &t, why, sizeof why), SG_INVALID);
+            assert_int_equal(transfer_check(transfer_field_level(f->field) - 1, &t, why, sizeof why),
+                             SG_INVALID);
         }
     }
 }
