@@ -148,14 +148,12 @@ static void nobody_turns_it_off_alone(void **state)
 static void the_word_of_who_is_disabled_is_none(void **state)
 {
     char id[64];
-    char off[64];
     (void)state;
     struct node_world *w = world();
     id_of(apply_as(w, "user/cat", "calendars: {easter: {holidays: none}}\n"), id);
     node_world_as(w, "user/ann");
-    id_of(node_world_verb(w, 0, REQUEST_USERS_DISABLE, 0, (const char *const[]){"name", "user/cat", NULL}),
-          off);
-    node_check_ok(decide_as(w, "user/bob", REQUEST_PROPOSALS_APPROVE, off));
+    node_check_ok(
+        node_world_verb(w, 0, REQUEST_USERS_DISABLE, 0, (const char *const[]){"name", "user/cat", NULL}));
     node_check_refused(decide_as(w, "user/bob", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED,
                        "is let in no more");
     node_check_ok(decide_as(w, "user/bob", REQUEST_PROPOSALS_REJECT, id));
