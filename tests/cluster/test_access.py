@@ -243,6 +243,20 @@ def test_a_submitter_reads_only_its_own_payments():
         c.hashes_equal(A)
 
 
+def test_a_submitter_reads_the_reversals_of_its_file():
+    with Cluster(tls=True) as c:
+        governed(c)
+        c.init("--certificate", "user/ann")
+        c.run("users", "add", "ann", "--roles", "submit")
+        own = transfers(A, 1)
+        c.accept(own, user="ann")
+        c.run("windows", "close", A)
+        c.wait_files(A, "uploaded")
+        c.run("files", "reverse", A, 1, user="ann")
+        reversal = c.ask("transfers", "list", A, "--state", "pending")["transfers"][0]["id"]
+        same(c.ask("transfers", "show", A, reversal, user="ann")["reverses"], own[0]["id"], "the payment that it reverses")
+
+
 def test_lists_are_filtered_for_a_limited_user():
     with Cluster(count=4, tls=True) as c:
         governed(c, ("other", "read"))

@@ -93,6 +93,15 @@ def test_a_dry_run_has_the_results_of_a_real_submission():
         c.hashes_equal(A)
 
 
+def test_a_dry_run_of_a_replay_has_the_original_index():
+    with Cluster() as c:
+        start(c)
+        for payment in transfers(A, 3):  # Each is the newest log entry when it is replayed.
+            index = c.submit([payment])[0]["index"]
+            replay = dry_run(c, [payment], status=0)["results"][0]
+            same((replay["outcome"], replay["index"]), ("folded", index), "the replay")
+
+
 def test_a_plan_names_its_objects():
     with Cluster() as c:
         start(c)

@@ -304,6 +304,19 @@ def fetched(c, path, data):
     same((again["state"], again["same_as"]), ("same", 1), "the same bytes by other ways")
 
 
+def test_an_inbound_file_of_several_pieces():
+    text = "".join(f"line {i}\n" for i in range(40000))
+    with Cluster(http=True) as c:
+        Bank(c, A)
+        c.start()
+        c.apply(settings(A))
+        answer = ask(c.nodes[0], "POST", f"/v1/inbound/{A}?name=large.txt", text, kind="application/octet-stream")
+        same((answer.status, answer.json().get("stored_bytes")), (200, len(text)), answer.text)
+        state = until("it is read", lambda: {c.ask("inbound", "show", A, 1)["state"]} & {"done", "failed"})
+        same(state, {"done"}, "its state")
+        check(get(c.nodes[1], f"/v1/inbound/{A}/1/bytes").text == text, "other bytes were stored")
+
+
 def test_every_route_is_described_and_refuses_bad_input():
     """test_openapi.py calls the same routes with good input."""
     described = operations(load())

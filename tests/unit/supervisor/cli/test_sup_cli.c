@@ -555,6 +555,89 @@ static void apply_reads_a_bad_file_itself(void **state)
     assert_int_equal(cli_run(f, (const char *const[]){"apply", "-f", "/nowhere/x", NULL}), CLI_FAILED);
 }
 
+static void a_choice_must_be_spelled_out(void **state)
+{
+    static const char *const wrong[] = {"up", "uploaded2", "uploaded|abandoned"};
+    struct cli_run *f = *state;
+    const char *line[] = {"files", "resolve", "231380104", "1", "--reason", "r", "--as", "abandoned", NULL};
+    assert_int_equal(cli_run(f, line), CLI_DONE);
+    for (size_t i = 0; i < ROWS(wrong); i++) {
+        line[7] = wrong[i];
+        assert_int_equal(cli_run(f, line), CLI_USAGE);
+        assert_non_null(strstr(f->errors, "expected uploaded|abandoned"));
+    }
+}
+
+/* Nodes take the same requirement from the verb table. */
+static void some_changes_need_a_reason(void **state)
+{
+    static const char *const lines[][CLI_RUN_WORDS] = {
+        {"transfers", "hold", "231380104", "a"},
+        {"transfers", "refuse", "231380104", "a"},
+        {"windows", "hold", "231380104"},
+        {"files", "hold", "231380104", "1"},
+        {"files", "resolve", "231380104", "1", "--as", "uploaded"},
+        {"files", "confirm", "231380104", "1"},
+        {"files", "resend", "231380104", "1"},
+        {"exceptions", "resolve", "231380104", "1"},
+        {"receivers", "allow", "231380104", "1"},
+        {"shards", "hold", "231380104"},
+        {"shards", "pin", "231380104", "n1"},
+        {"replica", "rebuild", "231380104", "n1"},
+        {"nodes", "drain", "n1"},
+    };
+    struct cli_run *f = *state;
+    for (size_t i = 0; i < ROWS(lines); i++) {
+        if (cli_run(f, lines[i]) != CLI_USAGE || strstr(f->errors, "--reason TEXT is needed") == NULL) {
+            fail_msg("'%s %s' does not ask for a reason: %s", lines[i][0], lines[i][1], f->errors);
+        }
+    }
+}
+
+static void an_unanswered_dry_run_changed_nothing(void **state)
+{
+    struct cli_run *f = *state;
+    f->keep[REQUEST_SHARDS_RETIRE] = true;
+    assert_int_equal(cli_run(f, (const char *const[]){"shards", "retire", "231380104", "--dry-run",
+                                                      "--timeout", "300ms", NULL}),
+                     CLI_UNREACHED);
+}
+
+#define LARGE_FILE_BYTES (2 * (size_t)FILE_PART_BYTES + 7)
+
+/* Each byte is the number of its part. Fail after more requests than the file takes. */
+static void answer_part(struct reply *reply, const struct request *request, struct arena *a)
+{
+    static unsigned asked_count;
+    char text[24];
+    size_t from = strtoul(span_cstr(request_arg(request, "from"), text, sizeof text), NULL, 10);
+
+    if (from > LARGE_FILE_BYTES || ++asked_count > 3) {
+        reply->err = SG_INVALID;
+        return;
+    }
+    size_t n = LARGE_FILE_BYTES - from < FILE_PART_BYTES ? LARGE_FILE_BYTES - from : FILE_PART_BYTES;
+    reply->data = span_of(memset(arena_alloc(a, n), (int)(from / FILE_PART_BYTES), n), n);
+}
+
+static void a_large_file_is_joined_from_its_parts(void **state)
+{
+    struct cli_run *f = *state;
+    size_t size = 0;
+    f->make[REQUEST_FILES_GET] = answer_part;
+    assert_int_equal(
+        cli_run(f, (const char *const[]){"files", "get", "231380104", "1", "--out", f->path, NULL}),
+        CLI_DONE);
+    FILE *file = fopen(f->path, "rb");
+    assert_non_null(file);
+    while (fgetc(file) == (int)(size / FILE_PART_BYTES)) {
+        size++;
+    }
+    assert_true(feof(file));
+    assert_int_equal(fclose(file), 0);
+    assert_int_equal(size, LARGE_FILE_BYTES);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -578,6 +661,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(apply_shows_the_difference_first, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(apply_waits_until_it_is_in_force, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(apply_reads_a_bad_file_itself, cli_run_make, cli_run_drop),
+        cmocka_unit_test_setup_teardown(a_choice_must_be_spelled_out, cli_run_make, cli_run_drop),
+        cmocka_unit_test_setup_teardown(some_changes_need_a_reason, cli_run_make, cli_run_drop),
+        cmocka_unit_test_setup_teardown(an_unanswered_dry_run_changed_nothing, cli_run_make, cli_run_drop),
+        cmocka_unit_test_setup_teardown(a_large_file_is_joined_from_its_parts, cli_run_make, cli_run_drop),
     };
     return cmocka_run_group_tests(tests, cli_run_open, cli_run_close);
 }

@@ -10,6 +10,7 @@
 
 #include "proto/proposal.h"
 #include "supervisor/node/cluster/node_keys.h"
+#include "supervisor/verbs/table.h"
 #include "tests/support/node_check.h"
 
 static const char governed[] = "users:\n"
@@ -380,6 +381,25 @@ static void keys_change_by_two(void **state)
     node_world_free(w);
 }
 
+/* The list of docs/security.md, so that no row of the verb table loses its class unnoticed. */
+static void the_documented_commands_need_approval(void **state)
+{
+    static const uint32_t wanted[REQUEST_KINDS] = {
+        [REQUEST_FILES_RESOLVE] = 1u << EYES_RELEASE,   [REQUEST_FILES_RESEND] = 1u << EYES_RELEASE,
+        [REQUEST_FILES_REQUEUE] = 1u << EYES_RELEASE,   [REQUEST_FILES_CONFIRM] = 1u << EYES_RELEASE,
+        [REQUEST_FILES_RELEASE] = 1u << EYES_RELEASE,   [REQUEST_WINDOWS_RELEASE] = 1u << EYES_RELEASE,
+        [REQUEST_SHARDS_RELEASE] = 1u << EYES_RELEASE,  [REQUEST_TRANSFERS_RELEASE] = 1u << EYES_RELEASE,
+        [REQUEST_INBOUND_PUT] = 1u << EYES_RELEASE,     [REQUEST_EXCEPTIONS_RESOLVE] = 1u << EYES_RELEASE,
+        [REQUEST_RECEIVERS_ALLOW] = 1u << EYES_RELEASE, [REQUEST_FILES_CANCEL] = 1u << EYES_CANCEL,
+    };
+    (void)state;
+    for (enum request_kind kind = REQUEST_NONE + 1; kind < REQUEST_KINDS; kind++) {
+        if (verb_facts(kind)->four_eyes != wanted[kind]) {
+            fail_msg("'%s' has the wrong four-eyes class", request_kind_name(kind));
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -393,6 +413,7 @@ int main(void)
         cmocka_unit_test(nodes_come_and_go_by_two),
         cmocka_unit_test(what_the_bank_says_is_brought_by_two),
         cmocka_unit_test(keys_change_by_two),
+        cmocka_unit_test(the_documented_commands_need_approval),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

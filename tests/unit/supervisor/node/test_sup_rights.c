@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "proto/level.h"
 #include "supervisor/verbs/table.h"
 #include "tests/support/node_check.h"
 
@@ -199,6 +200,92 @@ static void somebody_stays_who_can_change_it(void **state)
     node_world_free(w);
 }
 
+/* Any other verb would answer with rows of other routing numbers, because its handler does not filter them. */
+static void a_limited_user_must_name_a_shard_except_for_filtered_lists(void **state)
+{
+    static const bool is_filtered[REQUEST_KINDS] = {
+        [REQUEST_SHARDS_LIST] = true, [REQUEST_LEADERS] = true,     [REQUEST_NODES_LIST] = true,
+        [REQUEST_OP_LIST] = true,     [REQUEST_OP_SHOW] = true,     [REQUEST_ENDPOINTS_LIST] = true,
+        [REQUEST_USERS_LIST] = true,  [REQUEST_TOKENS_LIST] = true, [REQUEST_PROPOSALS_LIST] = true,
+        [REQUEST_AUDIT_LIST] = true,
+    };
+    (void)state;
+    struct node_world *w = governed();
+    node_check_ok(apply(w, "users: {local: {roles: [admin], routing_numbers: [\"231380104\"]}}\n"));
+    node_world_advance(w, 1000);
+    node_world_as(w, "user/local");
+    for (enum request_kind kind = REQUEST_NONE + 1; kind < REQUEST_KINDS; kind++) {
+        const struct request request = {.kind = kind, .timeout_ms = 50};
+        const struct reply *r = node_world_ask(w, 1, &request, 1000);
+        assert_non_null(r);
+        bool is_let_in = !node_check_has(r->text, "some routing numbers only");
+        if (kind != REQUEST_PING && is_let_in != is_filtered[kind]) {
+            fail_msg("'%s' is %s: %.*s", request_kind_name(kind), is_let_in ? "allowed" : "refused",
+                     (int)r->text.n, (const char *)r->text.p);
+        }
+    }
+    node_world_free(w);
+}
+
+/* A node of the earlier version may lead, and it would not limit its answer. */
+static void limited_reads_wait_for_the_upgrade(void **state)
+{
+    (void)state;
+    struct node_world *w = node_world_new(3, 1);
+    for (size_t i = 0; i < 3; i++) {
+        node_world_set_level(w, i, LEVEL_CALLERS - 1);
+    }
+    node_world_start_all(w);
+    assert_true(node_world_formed(w, 5000));
+    node_check_ok(node_world_apply(w, 0, SHARDS_AB));
+    node_check_ok(apply(w, "users:\n  root: {roles: [admin]}\n  ann: {roles: [submit]}\n"
+                           "  ben: {roles: [read, audit], routing_numbers: [\"231380104\"]}\n"));
+    node_world_advance(w, 1000);
+    node_world_as(w, "user/ann");
+    node_check_ok(node_check_submit(w, 0, "own", ABA_A));
+    node_check_refused(
+        node_world_verb(w, 0, REQUEST_TRANSFERS_SHOW, ABA_A, (const char *const[]){"id", "own", NULL}),
+        SG_REFUSED, "the role read");
+    node_world_as(w, "user/ben");
+    node_check_refused(node_world_verb(w, 0, REQUEST_OP_LIST, 0, NULL), SG_REFUSED, "upgrade finalize");
+    node_check_refused(node_world_verb(w, 0, REQUEST_AUDIT_LIST, ABA_A, NULL), SG_REFUSED,
+                       "upgrade finalize");
+    node_check_ok(node_world_verb(w, 0, REQUEST_SHARDS_LIST, 0, NULL));
+    node_check_ok(node_world_verb(w, 0, REQUEST_PROPOSALS_LIST, ABA_A, NULL));
+    node_world_free(w);
+}
+
+static void callers_that_share_a_log_entry_keep_their_own_payments(void **state)
+{
+    static const char *const callers[] = {"service/submit", "service/submit", "user/root", "service/submit",
+                                          "user/root"};
+    static const char *const ids[] = {"p0", "p1", "p2", "p3", "p4"};
+    enum { COUNT = sizeof ids / sizeof ids[0] };
+    size_t calls[COUNT];
+    (void)state;
+    struct node_world *w = governed();
+    size_t leader = node_world_leader(w, ABA_A, 1000);
+    for (size_t i = 0; i < COUNT; i++) {
+        struct transfer t = node_world_transfer(ids[i], ABA_A);
+        const struct request r = {
+            .kind = REQUEST_SUBMIT, .routing_number = {ABA_A}, .transfers = &t, .transfers_count = 1};
+        node_world_as(w, callers[i]);
+        calls[i] = node_world_send(w, leader, &r);
+    }
+    node_world_advance(w, 1000);
+    node_world_as(w, "service/submit");
+    for (size_t i = 0; i < COUNT; i++) {
+        const struct reply *submitted = node_world_answer(w, calls[i]);
+        node_check_ok(submitted);
+        assert_int_equal(submitted->results[0].index, node_world_answer(w, calls[0])->results[0].index);
+        const struct reply *shown = node_world_verb(w, leader, REQUEST_TRANSFERS_SHOW, ABA_A,
+                                                    (const char *const[]){"id", ids[i], NULL});
+        assert_non_null(shown);
+        assert_int_equal(shown->err, strcmp(callers[i], "service/submit") == 0 ? SG_OK : SG_NOTFOUND);
+    }
+    node_world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -210,6 +297,9 @@ int main(void)
         cmocka_unit_test(who_moves_his_replicas_sees_how_far_it_is),
         cmocka_unit_test(only_who_may_replace_a_node_calls_it_off),
         cmocka_unit_test(somebody_stays_who_can_change_it),
+        cmocka_unit_test(a_limited_user_must_name_a_shard_except_for_filtered_lists),
+        cmocka_unit_test(limited_reads_wait_for_the_upgrade),
+        cmocka_unit_test(callers_that_share_a_log_entry_keep_their_own_payments),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
