@@ -279,7 +279,8 @@ static void put_words(struct bytes *line, struct span text, size_t room, struct 
     }
 }
 
-#define LAST_WIDTH_MIN 24 /* A narrower last column would be a ribbon. */
+#define LAST_WIDTH_MIN 24 /* A narrower last column would be a ribbon, */
+#define BELOW_INDENT 4    /* so its text begins on the next line instead. */
 
 size_t table_width(void)
 {
@@ -333,7 +334,11 @@ void table_render(const struct column *columns, size_t count, const json_t *rows
                          (shown[k]->kind == CELL_TEXT || shown[k]->kind == CELL_LIST);
             cell_of(shown[k], row, width > 0, &cell);
             pad(&line, k == 0 ? 0 : strlen(GAP));
-            if (wraps && line.n + LAST_WIDTH_MIN <= width && line.n + cell.n > width) {
+            if (wraps && cell.n > 0 && line.n + cell.n > width && width > BELOW_INDENT) {
+                if (line.n + LAST_WIDTH_MIN > width) {
+                    end_line(&line, out);
+                    pad(&line, BELOW_INDENT);
+                }
                 put_words(&line, span_bytes(&cell), width - line.n, out);
             } else {
                 put(&line, span_bytes(&cell), widths[k], is_right(shown[k]));

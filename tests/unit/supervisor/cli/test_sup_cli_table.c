@@ -230,9 +230,12 @@ static void a_table_fits_its_width(void **state)
                                              "a     short\n");
     bytes_clear(&out);
     table_render(columns, ROWS(columns), rows, true, 25, &out);
-    assert_text(&out, "without room to wrap, a row stays on one line",
+    assert_text(&out, "without room to wrap, the text begins on the next line",
                 "KIND  TEXT\n"
-                "node  does not answer: try 'shardgate ping tcp://127.0.0.1:7431' there\n"
+                "node\n"
+                "    does not answer: try\n"
+                "    'shardgate ping tcp://127.0.0.1:7431'\n"
+                "    there\n"
                 "a     short\n");
     table_render(columns, ROWS(columns), rows, true, 0, &out);
     bytes_append(&out, "", 1);
