@@ -49,7 +49,7 @@ def test_a_person_names_the_wrong_one():
         same(bank.files(), [], "files at the bank")
 
         done = c.run("replica", "distrust", A, wrong.name, "--reason", "its clock was in its rows")
-        check("are replaced" in done.stdout, f"the tool says: {done.stdout}")
+        check("is being rebuilt" in done.stdout, f"the tool says: {done.stdout}")
         c.wait_files(A, "uploaded")
         ledger.settle(c, A, bank)
         c.hashes_equal(A)

@@ -1,40 +1,19 @@
 """The command line against a real cluster: output for terminals, pipes and spreadsheets, and commands on a data directory."""
 
 import csv
-import fcntl
 import io
 import json
 import os
-import pty
-import struct
-import subprocess
-import termios
 
 from bank import Bank
-from harness import A, Cluster, check, main, program, same, settings, transfer, transfers
+from harness import A, Cluster, check, main, same, settings, transfer, transfers
+from terminal import on_terminal
 
 
 def start(c, **more):
     Bank(c, A)
     c.start()
     c.apply(settings(A, more=more))
-
-
-def on_terminal(c, *args):
-    """Return the lines that the command prints on a terminal of 120 columns."""
-    ours, theirs = pty.openpty()
-    fcntl.ioctl(theirs, termios.TIOCSWINSZ, struct.pack("HHHH", 24, 120, 0, 0))
-    command = [program("shardgate"), "--connect", c.nodes[0].client, *map(str, args)]
-    with subprocess.Popen(command, cwd=c.dir, stdout=theirs) as process, open(ours, "rb", buffering=0) as terminal:
-        os.close(theirs)
-        text = b""
-        try:
-            while piece := terminal.read(4096):
-                text += piece
-        except OSError:  # Linux reports the other end's close as EIO.
-            pass
-    same(process.returncode, 0, f"status of {command}")
-    return text.decode().splitlines()
 
 
 def test_terminals_and_pipes():

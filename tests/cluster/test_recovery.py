@@ -9,6 +9,7 @@ import shutil
 from bank import Bank, Ledger, Payments
 from harness import A, B, Cluster, check, main, same, settings, transfer, transfers, until
 from line import SlowLine
+from terminal import on_terminal
 
 
 def sent(bank):
@@ -199,7 +200,7 @@ def test_one_shard_into_the_running_cluster():
         c.hashes_equal(A)
         # Terms, indexes and cursors have ten digits and more from now on.
         for words in (("hash", A), ("replica", "list", A), ("events", A, "--tail", 2000), ("log", "dump", A)):
-            same([line for line in c.run(*words).stdout.splitlines() if len(line) > 100], [], f"wide lines of {words}")
+            same([line for line in on_terminal(c, *words, columns=100) if len(line) > 100], [], f"wide lines of {words}")
         check(re.search("[0-9a-f]{64}", c.run("hash", A, "-o", "wide").stdout), "-o wide has the whole digest")
 
         # One of the lost machines was only off.
