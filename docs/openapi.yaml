@@ -1810,7 +1810,7 @@ paths:
       - name: name
         in: query
         required: true
-        description: Name of the file.
+        description: Name of the file; a directory is dropped.
         schema: {type: string}
       requestBody:
         required: true
@@ -2927,7 +2927,7 @@ paths:
       operationId: postOperationsOperationCancel
       tags: [cluster]
       summary: Cancel an operation, and undo its unfinished steps
-      description: Needs the role `operate`.
+      description: Needs the role `operate`, and `configure` for an operation on a node or `admin` for a restore.
       parameters:
       - name: operation
         in: path
@@ -3142,7 +3142,7 @@ paths:
               required: [peer]
               properties:
                 peer: {type: string, description: 'Address where it listens for other nodes, such as tcp://HOST:7410.'}
-                client: {type: string, description: Address where it listens for clients; the command line defaults to the next port.}
+                client: {type: string, description: 'Address where it listens for clients (default: the next port).'}
                 zone: {type: string, description: 'Its failure zone, such as a rack; replicas are spread over zones.'}
                 standby: {type: boolean, description: 'Add it as a standby on another site, which copies everything and never votes.'}
                 reason: {type: string, description: Why it is added; shown in 'op list'.}
@@ -3274,7 +3274,7 @@ paths:
               required: [peer]
               properties:
                 peer: {type: string, description: 'Address where it listens for other nodes, such as tcp://HOST:7410.'}
-                client: {type: string, description: Address where it listens for clients; the command line defaults to the next port.}
+                client: {type: string, description: 'Address where it listens for clients (default: the next port).'}
                 dry_run: {type: boolean, description: 'Show what would change, and change nothing.'}
             example: {peer: 'tcp://127.0.0.1:1', client: 'tcp://127.0.0.1:2', dry_run: true}
       responses:
@@ -3429,7 +3429,7 @@ paths:
       operationId: postConfig
       tags: [cluster]
       summary: Apply a configuration file, and wait until it is in force
-      description: Needs the role `configure`.
+      description: Needs the role `configure`, and `admin` to change users, services or tokens.
       parameters:
       - name: dry_run
         in: query
@@ -4331,7 +4331,7 @@ paths:
       operationId: postProposalsIdApprove
       tags: [cluster]
       summary: Approve another person's proposal, which carries it out
-      description: Needs the role `read`.
+      description: Needs the role `read`, and the role that the proposed change needs.
       parameters:
       - name: id
         in: path
@@ -4359,7 +4359,7 @@ paths:
       operationId: postProposalsIdReject
       tags: [cluster]
       summary: Reject a proposal, or withdraw your own
-      description: Needs the role `read`.
+      description: Needs the role `read`, and the role that the proposed change needs.
       parameters:
       - name: id
         in: path
@@ -7593,6 +7593,7 @@ components:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
         answered_by: {type: string, description: 'The node that answered, from what it knows.'}
         cluster: {type: string, description: The cluster's name.}
+        sees_all: {type: boolean, description: 'False if the caller is limited to routing numbers, so that lists are filtered.'}
         nodes:
           type: array
           items: {$ref: '#/components/schemas/NodeRow'}
@@ -7926,7 +7927,8 @@ components:
       required: [v, applied, changes]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
-        applied: {type: boolean, description: 'Whether it is in force. False for a dry run, for a proposal, and if there was nothing to change.'}
+        applied: {type: boolean, description: 'Whether it is in force. False for a dry run, for an open or rejected proposal, and if there was
+            nothing to change.'}
         changes:
           type: array
           items: {type: string}

@@ -287,7 +287,9 @@
 #define SUBMIT_PART_SIZE_BYTES (8u << 20)   /* and the size of their texts at which it stops before that. */
 #define SUBMIT_REASONS_MAX 10000 /* Different reasons that it groups; later ones form new groups. */
 #define SUBMIT_ROWS_SHOWN_MAX \
-    20 /* Payments that a terminal gets a row for; of more, only reasons and totals. */
+    20                     /* Payments that a terminal gets a row for; of more, only reasons and totals. */
+#define HELP_WIDTH_MIN 60  /* Columns at which the help of a verb wraps, in a narrow terminal, */
+#define HELP_WIDTH_MAX 100 /* and in a wide one or a pipe. */
 #define TRANSFER_JSON_SIZE_MAX_BYTES \
     (4u << 20)                            /* Of one payment. The longest has under 1 MiB without blanks. */
 #define TRANSFER_JSON_VALUES_MAX 12000    /* In it: above its addenda, and all that fits in its metadata. */

@@ -62,12 +62,13 @@ int main(void)
         const struct verb_facts *facts = verb_facts(r.kind);
         CHECK(
             json_array_append_new(
-                routes, json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:s?,s:b,s:b,s:s?,s:o}", "method", r.method,
+                routes, json_pack("{s:s,s:s,s:s,s:s,s:s,s:s,s:s?,s:s?,s:b,s:b,s:s?,s:o}", "method", r.method,
                                   "path", r.path, "verb", r.verb->name, "group", group_title(r.verb),
                                   "summary", r.summary, "answer", r.answer, "role",
                                   r.is_open || r.kind == REQUEST_NONE ? NULL : verb_right_name(facts->right),
-                                  "is_for_submitter", facts->is_for_submitter, "may_propose", may_propose(&r),
-                                  "takes", r.body_max_bytes == 0 ? NULL : http_route_type(&r), "arguments",
+                                  "role_note", r.verb->role_note, "is_for_submitter", facts->is_for_submitter,
+                                  "may_propose", may_propose(&r), "takes",
+                                  r.body_max_bytes == 0 ? NULL : http_route_type(&r), "arguments",
                                   arguments_of(&r))) == 0);
     }
     for (size_t i = 0; i < verb_specs_count; i++) {

@@ -1116,6 +1116,7 @@ NodeList:
   with: [answered]
   keys:
     cluster: text The cluster's name.
+    sees_all?: bool False if the caller is limited to routing numbers, so that lists are filtered.
     nodes: NodeRow[] The nodes.
 LatencyKind: {doc: What a latency measures., table: pace}
 Latency:
@@ -1277,7 +1278,7 @@ Plan:
   doc: A change to the configuration that was applied, proposed or only planned.
   with: [document]
   keys:
-    applied: bool Whether it is in force. False for a dry run, for a proposal, and if there was nothing to change.
+    applied: bool Whether it is in force. False for a dry run, for an open or rejected proposal, and if there was nothing to change.
     changes: text[] One line for each changed object, beginning with +, ~ or -.
     version?: int The version of the configuration. Absent only if a retried removal was already done.
     warnings?: text[] Warnings about the change.

@@ -104,7 +104,7 @@ def tag_of(path: str) -> str:
 
 
 def role_of(route: Json) -> str:
-    own = ", or `submit` for the caller's own payment" if route["is_for_submitter"] else ""
+    own = ", or `submit` for the caller's own payment" if route["is_for_submitter"] else route["role_note"] or ""
     return f"`{route['role']}`{own}" if route["role"] else ""
 
 

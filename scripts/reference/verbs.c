@@ -44,7 +44,8 @@ static void print_verb(const struct verb_spec *v)
         (void)printf(" Also spelled `%s`.", v->alias);
     }
     if (v->where != VERB_ALONE) {
-        (void)printf(" Role: `%s`.", verb_right_name(verb_facts(v->kind)->right));
+        (void)printf(" Role: `%s`%s.", verb_right_name(verb_role(v)),
+                     v->role_note == NULL ? "" : v->role_note);
     }
     (void)printf("%s\n\n    shardgate %s\n", v->where == VERB_BOTH ? " Works with `--data-dir`." : "",
                  v->example);

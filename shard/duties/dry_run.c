@@ -1,5 +1,8 @@
 #include "shard/duties/dry_run.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 #include "proto/base/mem.h"
 #include "storage/over_kv.h"
 
@@ -42,6 +45,22 @@ enum sg_err dry_run_apply(struct dry_run *d, struct span command, struct bytes *
 bool dry_run_made(const struct dry_run *d, uint64_t index)
 {
     return index > d->applied_index;
+}
+
+struct span dry_run_reason(const struct dry_run *d, struct span reason, struct arena *a)
+{
+    static const char cited[] = "at log index ";
+    if (reason.n == 0) {
+        return reason;
+    }
+    const char *text = arena_cstr(a, reason);
+    const char *at = strstr(text, cited);
+    char *rest = NULL;
+
+    if (at == NULL || !dry_run_made(d, strtoull(at + strlen(cited), &rest, 10))) {
+        return span_str(text);
+    }
+    return span_str(arena_printf(a, "%.*searlier in this dry run%s", (int)(at - text), text, rest));
 }
 
 void dry_run_close(struct dry_run *d)

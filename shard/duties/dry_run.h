@@ -15,6 +15,8 @@ MUST_USE enum sg_err dry_run_open(struct duty_env *e, struct dry_run **out);
 MUST_USE enum sg_err dry_run_apply(struct dry_run *d, struct span command, struct bytes *result);
 /* Return true if this log index is one that the dry run made up for its own commands. */
 bool dry_run_made(const struct dry_run *d, uint64_t index);
+/* Return a copy of a result's reason in the arena that cites no log index which only the dry run made. */
+struct span dry_run_reason(const struct dry_run *d, struct span reason, struct arena *a);
 /* NULL is allowed. */
 void dry_run_close(struct dry_run *d);
 

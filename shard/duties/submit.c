@@ -327,7 +327,9 @@ static void part_answer(struct submit_entry *e, const struct part *p, const stru
         }
         r->id = s->transfers[e->places[i]].id;
         r->shard = e->queue->env->routing_number;
-        r->reason = arena_dup(&answers_of(s)->texts, results[i].reason);
+        r->reason = s->is_dry_run
+                        ? dry_run_reason(e->queue->dry_run, results[i].reason, &answers_of(s)->texts)
+                        : arena_dup(&answers_of(s)->texts, results[i].reason);
         r->more_errors = arena_dup(&answers_of(s)->texts, results[i].more_errors);
         r->prenote = SPAN_NONE;
         limit_errors(answers_of(s), r);

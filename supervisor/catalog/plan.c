@@ -332,11 +332,11 @@ static enum sg_err merge_shard(struct planner *p, struct shard_settings *all, si
         memcpy(s.replicas, all[at].replicas, sizeof s.replicas);
         s.replicas_count = all[at].replicas_count;
     } else if (known != NULL && !same_replicas(&s, &all[at])) {
-        (void)snprintf(
-            p->why, p->why_size,
-            "shard %s: its replicas would change: leave replicas: as it is ('shardgate export' shows it); "
-            "'shardgate replica move %s --from NODE --to NODE' moves one while traffic runs",
-            aba_text(s.routing_number, aba), aba);
+        (void)snprintf(p->why, p->why_size,
+                       "shard %s: its replicas would change: leave replicas: as it is ('shardgate config "
+                       "export' shows it); "
+                       "'shardgate replica move %s --from NODE --to NODE' moves one while traffic runs",
+                       aba_text(s.routing_number, aba), aba);
         return SG_REFUSED;
     }
     if (!has_good_names(p, known == NULL ? NULL : &all[at], &s) || (known == NULL && !can_begin(p, &s))) {

@@ -38,17 +38,23 @@ static bool is_left_alone(const struct catalog_model *m, const struct shard_sett
     return true;
 }
 
-static enum sg_err judge_drain(const struct catalog_model *m, struct span node, char *why, size_t why_size)
+static enum sg_err no_node(const struct catalog_model *m, struct span node, char *why, size_t why_size)
 {
     char name[NAME_SIZE_MAX + 1];
+    char meant[CATALOG_MEANT_SIZE];
+
+    (void)snprintf(why, why_size, "there is no node %s%s: 'shardgate nodes list' shows them",
+                   span_cstr(node, name, sizeof name), catalog_meant_node(m, node, meant));
+    return SG_NOTFOUND;
+}
+
+static enum sg_err judge_drain(const struct catalog_model *m, struct span node, char *why, size_t why_size)
+{
     char aba[ABA_TEXT_SIZE];
     size_t others = 0;
 
     if (!is_node(m, node)) {
-        char meant[CATALOG_MEANT_SIZE];
-        (void)snprintf(why, why_size, "there is no node %s%s: 'shardgate nodes list' shows them",
-                       span_cstr(node, name, sizeof name), catalog_meant_node(m, node, meant));
-        return SG_NOTFOUND;
+        return no_node(m, node, why, why_size);
     }
     for (size_t i = 0; i < m->nodes_count; i++) {
         others += !span_eq(m->nodes[i].name, node) && catalog_model_drain(m, m->nodes[i].name) == NULL;
@@ -56,14 +62,14 @@ static enum sg_err judge_drain(const struct catalog_model *m, struct span node, 
     if (others == 0) {
         (void)snprintf(
             why, why_size,
-            "all other nodes are drained, so nobody could lead: 'shardgate undrain' one of them first");
+            "all other nodes are drained, so nobody could lead: 'shardgate nodes undrain' one of them first");
         return SG_REFUSED;
     }
     for (size_t i = 0; i < m->cluster.shards_count; i++) {
         if (is_left_alone(m, &m->cluster.shards[i], node)) {
             (void)snprintf(why, why_size,
                            "shard %s has its replicas on drained nodes only, then, and nobody could lead it: "
-                           "'shardgate undrain' one of them first",
+                           "'shardgate nodes undrain' one of them first",
                            aba_text(m->cluster.shards[i].routing_number, aba));
             return SG_REFUSED;
         }
@@ -88,14 +94,18 @@ static enum sg_err judge_pin(const struct catalog_model *m, struct span name, st
     for (size_t i = 0; i < s->settings.replicas_count; i++) {
         has_replica = has_replica || span_eq(s->settings.replicas[i], to);
     }
+    if (!is_node(m, to)) {
+        return no_node(m, to, why, why_size);
+    }
     if (!has_replica) {
         (void)snprintf(why, why_size, "node %s holds no replica of it: 'shardgate shards show' lists them",
                        node);
         return SG_INVALID;
     }
     if (catalog_model_drain(m, to) != NULL) {
-        (void)snprintf(why, why_size, "node %s is drained and leads nothing: 'shardgate undrain %s' first",
-                       node, node);
+        (void)snprintf(why, why_size,
+                       "node %s is drained and leads nothing: 'shardgate nodes undrain %s' first", node,
+                       node);
         return SG_REFUSED;
     }
     return SG_OK;

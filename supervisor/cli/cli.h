@@ -59,6 +59,9 @@ enum cli_exit cli_main(int argc, char **argv);
 enum cli_exit cli_fail(const struct cli *c, enum cli_exit status, const char *fmt, ...) PRINTF_LIKE(3, 4);
 /* The same with this error's code, and its exit status. */
 enum cli_exit cli_fail_as(const struct cli *c, enum sg_err err, const char *fmt, ...) PRINTF_LIKE(3, 4);
+/* The same with this error's code, but another exit status. */
+enum cli_exit cli_fail_coded(const struct cli *c, enum cli_exit status, enum sg_err err, const char *fmt, ...)
+    PRINTF_LIKE(4, 5);
 /* Print a line that is no error on stderr. */
 void cli_note(const struct cli *c, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* With JSON output, print an error for a failed command that has not printed one. Call it last. */
@@ -177,6 +180,10 @@ enum cli_exit cli_locate(struct cli *c, struct aba *out);
 /* As cli_find(), but if every shard says that it has none, nothing is said and is_nowhere set; left alone otherwise. */
 enum cli_exit cli_find_or(struct cli *c, enum request_kind kind, const char *name, const char *value,
                           struct aba *out, bool *is_nowhere);
+
+/* For a verb that judges the whole cluster. Return CLI_DONE, or CLI_REFUSED after printing why if this answer of
+ * 'nodes list' says that the caller's lists are filtered. */
+enum cli_exit cli_check_sees_all(const struct cli *c, const json_t *nodes_list);
 
 /* Is one of these nodes (rows of a list) called so? CLI_DONE; else status, with the nearest name. */
 enum cli_exit cli_no_node(const struct cli *c, const json_t *nodes, const char *name, enum cli_exit status);

@@ -74,11 +74,13 @@ static void bash_script(struct bytes *out)
 {
     struct spelling s;
 
-    bytes_printf(out, "_shardgate() {\n    local words='' current=${COMP_WORDS[COMP_CWORD]}\n"
-                      "    if [[ $current == -* ]]; then\n"
-                      "        words=$(shardgate completion options -- \"${COMP_WORDS[@]:1:2}\" 2>/dev/null "
-                      "| cut -d: -f1)\n"
-                      "    elif ((COMP_CWORD == 1)); then\n        words='");
+    bytes_printf(
+        out,
+        "_shardgate() {\n    local words='' current=${COMP_WORDS[COMP_CWORD]}\n"
+        "    if [[ $current == -* ]]; then\n"
+        "        words=$(shardgate completion options -- \"${COMP_WORDS[@]:1:COMP_CWORD-1}\" 2>/dev/null "
+        "| cut -d: -f1)\n"
+        "    elif ((COMP_CWORD == 1)); then\n        words='");
     for (size_t at = 0; next_family(&at, &s);) {
         bytes_printf(out, "%.*s ", (int)first_size(s.name), s.name);
     }
@@ -140,11 +142,11 @@ static void zsh_script(struct bytes *out)
 {
     struct spelling s;
 
-    bytes_printf(out,
-                 "#compdef shardgate\n_shardgate() {\n    local -a rows\n"
-                 "    if [[ $PREFIX == -* ]]; then\n"
-                 "        rows=(${(f)\"$(shardgate completion options -- ${words[2,3]} 2>/dev/null)\"})\n"
-                 "    elif ((CURRENT == 2)); then\n        rows=(");
+    bytes_printf(
+        out, "#compdef shardgate\n_shardgate() {\n    local -a rows\n"
+             "    if [[ $PREFIX == -* ]]; then\n"
+             "        rows=(${(f)\"$(shardgate completion options -- ${words[2,CURRENT-1]} 2>/dev/null)\"})\n"
+             "    elif ((CURRENT == 2)); then\n        rows=(");
     for (size_t at = 0; next_family(&at, &s);) {
         zsh_word(s.name, first_size(s.name),
                  second_word(s.name) != NULL ? verb_group_title(s.verb->group) : s.verb->summary, out);
@@ -171,7 +173,13 @@ static enum cli_exit completion_options(const struct cli *c)
 {
     const char *name;
     size_t used;
-    const struct verb_spec *v = grammar_find(c->args.words + 1, c->args.words_count - 1, &name, &used);
+    size_t at = 1;
+
+    while (at < c->args.words_count && c->args.words[at][0] == '-') {
+        at +=
+            completion_open_option(c->args.words[at]) != OPTION_NONE && at + 1 < c->args.words_count ? 2 : 1;
+    }
+    const struct verb_spec *v = grammar_find(c->args.words + at, c->args.words_count - at, &name, &used);
 
     for (enum verb_option o = OPTION_NONE + 1; o < OPTIONS; o++) {
         const struct verb_arg *arg = v != NULL ? grammar_option(v, o) : verb_option_arg(common_args, o);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shard/state/rows/event.h"
 #include "supervisor/cli/each.h"
 #include "supervisor/cli/grammar.h"
 #include "supervisor/cli/verbs.h"
@@ -103,16 +104,71 @@ static void say_choices(const char *word, struct bytes *out)
     }
 }
 
-static void say_values(struct cli *c, const struct verb_arg *arg, struct bytes *out)
+/* Append the values that this program knows by itself. Return false if the argument has none. */
+static bool say_constants(const struct verb_arg *arg, struct bytes *out)
 {
     const char *placeholder = verb_arg_placeholder(arg);
-    struct reply reply;
 
     if (placeholder[0] >= 'a') { /* Placeholders are in capitals, literal values are not. */
         say_choices(placeholder, out);
-        return;
+    } else if (arg->type == ARG_STATE) {
+        say_choices(GRAMMAR_STATES, out);
+    } else if (arg->option == OPTION_ROLES) {
+        for (unsigned right = RIGHT_NONE + 1; right < RIGHTS; right++) {
+            say(verb_right_name((enum verb_right)right), out);
+        }
+    } else if (arg->option == OPTION_KIND) {
+        for (size_t i = 0; event_kind(i) != NULL; i++) {
+            say(event_kind(i), out);
+        }
+    } else {
+        return false;
     }
-    if (cli_choose(c) != CLI_DONE || cli_addresses(c) == NULL || cli_connect(c, &reply) != SG_OK) {
+    return true;
+}
+
+/* Append the words that can follow these in the name of a verb. The shell drops duplicates. */
+static void say_verb_words(const char *const *words, size_t count, struct bytes *out)
+{
+    for (size_t i = 0; count < 2 && i < 2 * verb_specs_count; i++) {
+        const struct verb_spec *v = &verb_specs[i / 2];
+        const char *name = i % 2 == 0 ? v->name : v->alias;
+        if (name == NULL || v->group == GROUP_HIDDEN) {
+            continue;
+        }
+        size_t n = strcspn(name, " ");
+        if (count == 0) {
+            bytes_printf(out, "%.*s\n", (int)n, name);
+        } else if (name[n] == ' ' && span_is(span_of(name, n), words[0])) {
+            say(name + n + 1, out);
+        }
+    }
+}
+
+/* Return the argument that the next word gives after this many, or NULL. Those that an option gave do not count. */
+static const struct verb_arg *next_word(const struct cli *c, size_t typed)
+{
+    const struct verb_arg *extra = NULL;
+
+    FOR_EACH_ARG (arg, c->verb->args) {
+        if (c->args.option[arg->option] != NULL) {
+            continue;
+        }
+        if (arg->word != NULL && (typed == 0 || arg->is_many)) {
+            return arg;
+        }
+        typed -= arg->word != NULL;
+        extra = arg->is_also_word && arg->type != ARG_SHARD ? arg : extra;
+    }
+    return typed == 0 ? extra : NULL;
+}
+
+static void say_values(struct cli *c, const struct verb_arg *arg, struct bytes *out)
+{
+    struct reply reply;
+
+    if (say_constants(arg, out) || c->verb == NULL || cli_choose(c) != CLI_DONE || cli_addresses(c) == NULL ||
+        cli_connect(c, &reply) != SG_OK) {
         return;
     }
     if (arg->type == ARG_SHARD || arg->type == ARG_ABA) {
@@ -130,8 +186,7 @@ static void say_values(struct cli *c, const struct verb_arg *arg, struct bytes *
     }
 }
 
-/* Return the option that this word is, if it still needs its value. */
-static enum verb_option open_option(const char *word)
+enum verb_option completion_open_option(const char *word)
 {
     for (enum verb_option o = OPTION_NONE + 1; o < OPTIONS && word[0] == '-'; o++) {
         const struct option_name *name = &option_names[o];
@@ -148,7 +203,7 @@ enum cli_exit completion_names(struct cli *c)
     /* Parse what follows "names --" as if it were the command line. */
     int argc = (int)c->args.words_count;
     char **argv = arena_array(&c->arena, c->args.words_count + 1, sizeof *argv);
-    enum verb_option option = open_option(c->args.words[argc - 1]);
+    enum verb_option option = completion_open_option(c->args.words[argc - 1]);
     struct bytes out = BYTES_NONE;
     char why[256];
     size_t used = 0;
@@ -162,13 +217,16 @@ enum cli_exit completion_names(struct cli *c)
         return CLI_USAGE;
     }
     c->verb = grammar_find(c->args.words, c->args.words_count, &c->name, &used);
-    if (c->verb == NULL) {
-        return CLI_USAGE;
-    }
     c->args.timeout_ms = NAMES_TIME_MS;
     cli_begin_time(c);
-    const struct verb_arg *arg = option != OPTION_NONE ? grammar_option(c->verb, option)
-                                                       : verb_word_arg(c->verb, c->args.words_count - used);
+    const struct verb_arg *arg = NULL;
+    if (option != OPTION_NONE) {
+        arg = c->verb != NULL ? grammar_option(c->verb, option) : verb_option_arg(common_args, option);
+    } else if (c->verb == NULL || c->verb == verb_named("help")) {
+        say_verb_words(c->args.words + used, c->args.words_count - used, &out);
+    } else {
+        arg = next_word(c, c->args.words_count - used);
+    }
     if (arg != NULL) {
         say_values(c, arg, &out);
     }

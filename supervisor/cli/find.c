@@ -33,15 +33,20 @@ static void take_shards(struct cli *c, const json_t *document, struct aba **out,
     qsort(*out, *count, sizeof **out, by_number);
 }
 
-enum cli_exit cli_shards(struct cli *c, struct aba **out, size_t *count)
+/* is_search: the list serves to find one item, which a caller without the role read can reach by --shard. */
+static enum cli_exit list_shards(struct cli *c, bool is_search, struct aba **out, size_t *count)
 {
     struct request r = {.kind = REQUEST_SHARDS_LIST};
     struct reply reply;
     json_t *document;
     enum sg_err err = cli_ask(c, &r, &reply);
-    enum cli_exit status = err == SG_OK ? CLI_DONE : cli_fail_err(c, err, reply.text);
 
     *count = 0;
+    if (err == SG_REFUSED && is_search) {
+        return cli_fail_as(c, err, "cannot search every shard, so add --shard ABA (" SPAN_FMT ")",
+                           SPAN_ARG(reply.text));
+    }
+    enum cli_exit status = err == SG_OK ? CLI_DONE : cli_fail_err(c, err, reply.text);
     if (err != SG_OK && reply.json.n == 0) {
         return status;
     }
@@ -52,6 +57,11 @@ enum cli_exit cli_shards(struct cli *c, struct aba **out, size_t *count)
     take_shards(c, document, out, count);
     json_decref(document);
     return status;
+}
+
+enum cli_exit cli_shards(struct cli *c, struct aba **out, size_t *count)
+{
+    return list_shards(c, false, out, count);
 }
 
 struct search {
@@ -110,14 +120,14 @@ enum cli_exit cli_find_or(struct cli *c, enum request_kind kind, const char *nam
     const char *shard = c->args.option[OPTION_SHARD];
     struct search s = {.found_count = 0};
     struct question *questions;
-    struct aba *all;
+    struct aba *all = NULL;
     size_t count = 0;
     enum cli_exit status;
 
     if (shard != NULL) {
         return cli_aba(c, shard, out) ? CLI_DONE : CLI_USAGE;
     }
-    status = cli_shards(c, &all, &count);
+    status = list_shards(c, true, &all, &count);
     questions = arena_array(&c->arena, count, sizeof *questions);
     for (size_t i = 0; i < count; i++) {
         questions[i] =
@@ -156,6 +166,15 @@ enum cli_exit cli_locate(struct cli *c, struct aba *out)
                     c->args.words[0], out);
 }
 
+enum cli_exit cli_check_sees_all(const struct cli *c, const json_t *nodes_list)
+{
+    if (json_is_false(json_object_get(nodes_list, "sees_all"))) {
+        return cli_fail(c, CLI_REFUSED,
+                        "you may ask about some routing numbers only, and this is about the whole cluster");
+    }
+    return CLI_DONE;
+}
+
 enum cli_exit cli_no_node(const struct cli *c, const json_t *nodes, const char *name, enum cli_exit status)
 {
     const char *known[NODES_MAX];
@@ -174,9 +193,9 @@ enum cli_exit cli_no_node(const struct cli *c, const json_t *nodes, const char *
         }
     }
     const char *near = words_nearest(name, known, count);
-    return cli_fail(c, status, "there is no node %.64s%s%s%s: 'shardgate nodes list' shows them", name,
-                    near == NULL ? "" : " (did you mean ", near == NULL ? "" : near,
-                    near == NULL ? "" : "?)");
+    return cli_fail_coded(
+        c, status, SG_NOTFOUND, "there is no node %.64s%s%s%s: 'shardgate nodes list' shows them", name,
+        near == NULL ? "" : " (did you mean ", near == NULL ? "" : near, near == NULL ? "" : "?)");
 }
 
 enum cli_exit cli_node(struct cli *c, const char *name)

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "proto/base/mem.h"
-#include "proto/rows.h"
 #include "supervisor/base/words.h"
 
 #define NAME_SIZE 96
@@ -129,17 +129,22 @@ static bool looks_like_aba(const char *text)
     return strlen(text) == ABA_TEXT_SIZE - 1 && strspn(text, "0123456789") == ABA_TEXT_SIZE - 1;
 }
 
-/* "transfers list --shard ABA" becomes "transfers list ABA". */
-static void options_to_words(struct cli *c)
+/* "transfers list --shard ABA" becomes "transfers list ABA". A value that is given both ways counts once, but only
+ * if there would be too many words otherwise: a payment's ID may equal the routing number. */
+static void options_to_words(struct cli *c, size_t most)
 {
     struct args *a = &c->args;
     size_t at = 0;
+    size_t total = a->words_count;
 
+    FOR_EACH_ARG (arg, c->verb->args) {
+        total += arg->word != NULL && a->option[arg->option] != NULL;
+    }
     FOR_EACH_ARG (arg, c->verb->args) {
         const char *value = arg->word == NULL ? NULL : a->option[arg->option];
         if (value != NULL && at <= a->words_count && a->words_count < COMMAND_WORDS_MAX) {
             a->option[arg->option] = NULL;
-            if (at == a->words_count || strcmp(a->words[at], value) != 0) {
+            if (total <= most || at == a->words_count || strcmp(a->words[at], value) != 0) {
                 memmove((void *)(a->words + at + 1), (const void *)(a->words + at),
                         (a->words_count - at) * sizeof *a->words);
                 a->words[at] = value;
@@ -154,9 +159,12 @@ static void options_to_words(struct cli *c)
 static void words_to_options(struct cli *c, size_t most)
 {
     struct args *a = &c->args;
+    /* Among any number of files, the extra word is the first one if no such file exists. */
+    bool has_extra = most == COMMAND_WORDS_MAX ? a->words_count > 0 && access(a->words[0], F_OK) != 0
+                                               : a->words_count == most + 1;
 
     FOR_EACH_ARG (arg, c->verb->args) {
-        if (!arg->is_also_word || a->option[arg->option] != NULL || a->words_count != most + 1) {
+        if (!arg->is_also_word || a->option[arg->option] != NULL || !has_extra) {
             continue;
         }
         if (arg->type != ARG_SHARD) {
@@ -229,15 +237,6 @@ static bool is_choice(const char *choices, const char *value)
     return false;
 }
 
-static bool is_state(const char *value)
-{
-    bool is_known = transfer_state_is_told(span_str(value));
-    for (unsigned i = 1; i < TRANSFER_STATES && !is_known; i++) {
-        is_known = strcmp(value, transfer_state_name((enum transfer_state)i)) == 0;
-    }
-    return is_known;
-}
-
 /* Return what was expected in place of this value, or NULL if it is valid. */
 static const char *expected_of(struct cli *c, const struct verb_arg *arg, const char *value)
 {
@@ -261,9 +260,8 @@ static const char *expected_of(struct cli *c, const struct verb_arg *arg, const 
     if (arg->type == ARG_REASON && strlen(value) > REASON_SIZE_MAX) {
         return arena_printf(&c->arena, "at most %d characters", REASON_SIZE_MAX);
     }
-    if (arg->type == ARG_STATE && !is_state(value)) {
-        return "pending, in_file, cancelled, held, quarantined, returned, prenote_failed, changed or "
-               "reconciled";
+    if (arg->type == ARG_STATE && !is_choice(GRAMMAR_STATES, value)) {
+        return GRAMMAR_STATES;
     }
     return NULL;
 }
@@ -320,7 +318,7 @@ enum cli_exit grammar_check(struct cli *c)
         c->args.option[OPTION_DATA_DIR] = c->args.option[OPTION_ARCHIVE];
     }
     count_words(c->verb, &least, &most);
-    options_to_words(c);
+    options_to_words(c, most);
     words_to_options(c, most);
     enum cli_exit status = check_options(c);
     status = status == CLI_DONE ? check_word_count(c, least, most) : status;

@@ -17,6 +17,9 @@ void grammar_explain(const char *const *words, size_t count, char *why, size_t w
 /* Return the argument that this option gives to the verb, common ones included, or NULL. */
 const struct verb_arg *grammar_option(const struct verb_spec *v, enum verb_option option);
 /* Write the verb's words as its usage line has them, such as "ABA ID...". Return out. */
+/* The values of an ARG_STATE. */
+#define GRAMMAR_STATES "pending|in_file|cancelled|held|quarantined|returned|prenote_failed|changed|reconciled"
+
 #define GRAMMAR_WORDS_SIZE 64
 const char *grammar_words(const struct verb_spec *v, char out[GRAMMAR_WORDS_SIZE]);
 

@@ -4,9 +4,11 @@
 
 #include "shardgate/version.h"
 #include "supervisor/cli/grammar.h"
+#include "supervisor/cli/output/table.h"
 #include "supervisor/cli/verbs.h"
 
 #define LEFT_SIZE 96
+#define HELP_INDENT 32 /* Of descriptions. */
 
 static size_t family_size(const char *name)
 {
@@ -16,6 +18,37 @@ static size_t family_size(const char *name)
 static bool is_of_family(const char *name, const char *family)
 {
     return family_size(name) == family_size(family) && memcmp(name, family, family_size(name)) == 0;
+}
+
+/* Append text, wrapped at blanks, to a line that is indent columns long, and end the line. */
+static void put_wrapped(size_t indent, const char *text, struct bytes *out)
+{
+    size_t width = table_width();
+    size_t column = indent;
+
+    width = width > HELP_WIDTH_MAX ? HELP_WIDTH_MAX : width < HELP_WIDTH_MIN ? HELP_WIDTH_MIN : width;
+    for (const char *word = text; *word != '\0'; word += strspn(word, " ")) {
+        size_t n = strcspn(word, " ");
+        if (column > indent && column + 1 + n > width) {
+            bytes_printf(out, "\n%*s", (int)indent, "");
+            column = indent;
+        }
+        bytes_printf(out, "%s%.*s", column > indent ? " " : "", (int)n, word);
+        column += (column > indent) + n;
+        word += n;
+    }
+    bytes_append(out, "\n", 1);
+}
+
+/* Append an argument and its description, which begins on the next line if the argument is long. */
+static void put_entry(const char *left, const char *text, struct bytes *out)
+{
+    if (strlen(left) + 4 > HELP_INDENT) {
+        bytes_printf(out, "  %s\n", left);
+        left = "";
+    }
+    bytes_printf(out, "  %-*s", HELP_INDENT - 2, left);
+    put_wrapped(HELP_INDENT, text, out);
 }
 
 static void put_options(const struct verb_spec *v, const struct verb_arg *args, struct bytes *out)
@@ -33,8 +66,13 @@ static void put_options(const struct verb_spec *v, const struct verb_arg *args, 
         }
         (void)snprintf(left, sizeof left, "%s--%s%s%s", letter, o->name, value == NULL ? "" : " ",
                        value == NULL ? "" : value);
-        bytes_printf(out, "  %-28s  %s%s%s\n", left, arg->word != NULL ? "Another way to give " : "",
-                     arg->word != NULL ? arg->word : arg->help, arg->is_required ? " (required)" : "");
+        struct arena a = ARENA_INIT;
+        put_entry(left,
+                  arena_printf(&a, "%s%s%s", arg->word != NULL ? "Another way to give " : "",
+                               arg->word != NULL ? arg->word : arg->help,
+                               arg->is_required ? " (required)" : ""),
+                  out);
+        arena_release(&a);
     }
 }
 
@@ -43,22 +81,24 @@ void help_verb(const struct verb_spec *v, const char *name, struct bytes *out)
     char words[GRAMMAR_WORDS_SIZE];
 
     (void)grammar_words(v, words);
-    bytes_printf(out, "usage: shardgate %s%s%s [options]\n\n%s.\n", name, words[0] == '\0' ? "" : " ", words,
-                 v->summary);
+    bytes_printf(out, "usage: shardgate %s%s%s [options]\n\n", name, words[0] == '\0' ? "" : " ", words);
+    put_wrapped(0, v->summary, out);
+    out->n--; /* The period comes before the end of the line. */
+    bytes_printf(out, ".\n");
     if (v->alias != NULL) {
         bytes_printf(out, "Also spelled '%s'.\n", strcmp(name, v->name) == 0 ? v->alias : v->name);
     }
     bytes_printf(out, "%s", words[0] == '\0' ? "" : "\narguments:\n");
     FOR_EACH_ARG (arg, v->args) {
         if (arg->word != NULL) {
-            bytes_printf(out, "  %-28s  %s\n", arg->word, arg->help);
+            put_entry(arg->word, arg->help, out);
         }
     }
     bytes_printf(out, "\noptions:\n");
     put_options(v, v->args, out);
     put_options(v, v->where == VERB_BOTH ? offline_args : NULL, out);
     if (v->where == VERB_ALONE && v->kind == REQUEST_NONE) {
-        bytes_printf(out, "  %-28s  %s\n", "-o, --output FORMAT", grammar_option(v, OPTION_OUTPUT)->help);
+        put_entry("-o, --output FORMAT", grammar_option(v, OPTION_OUTPUT)->help, out);
     } else {
         put_options(v, common_args, out);
     }

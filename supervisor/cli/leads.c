@@ -24,7 +24,7 @@ bool leads_has(const json_t *list, const char *name)
     return false;
 }
 
-enum cli_exit leads_ask(struct cli *c, const char *only, struct leads *out)
+static enum cli_exit ask(struct cli *c, const char *only, bool needs_all, struct leads *out)
 {
     const struct request list = {.kind = REQUEST_NODES_LIST};
     const struct request leaders = {.kind = REQUEST_LEADERS, .timeout_ms = LEADS_ANSWER_MS};
@@ -34,6 +34,9 @@ enum cli_exit leads_ask(struct cli *c, const char *only, struct leads *out)
     json_t *row;
     enum cli_exit status = cli_fetch(c, &list, &document);
 
+    if (status == CLI_DONE && needs_all) {
+        status = cli_check_sees_all(c, document);
+    }
     if (status == CLI_DONE) {
         json_array_foreach(json_object_get(document, "nodes"), i, row)
         {
@@ -48,6 +51,16 @@ enum cli_exit leads_ask(struct cli *c, const char *only, struct leads *out)
     }
     json_decref(document);
     return status;
+}
+
+enum cli_exit leads_ask(struct cli *c, const char *only, struct leads *out)
+{
+    return ask(c, only, false, out);
+}
+
+enum cli_exit leads_ask_whole(struct cli *c, struct leads *out)
+{
+    return ask(c, NULL, true, out);
 }
 
 void leads_release(struct leads *l)

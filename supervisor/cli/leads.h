@@ -12,6 +12,8 @@ struct leads {
 
 /* Asks all nodes, or (only not NULL) this one. CLI_DONE, or said why; then there is nothing to release. */
 enum cli_exit leads_ask(struct cli *c, const char *only, struct leads *out);
+/* The same for all nodes, but refuse a caller who would see only some of the shards. */
+enum cli_exit leads_ask_whole(struct cli *c, struct leads *out);
 void leads_release(struct leads *l);
 /* The groups that the i-th of them leads, an array; NULL: it did not answer. */
 const json_t *leads_of(const struct leads *l, size_t i);

@@ -132,6 +132,8 @@ enum cli_exit run_version(struct cli *c);
 enum cli_exit run_completion(struct cli *c); /* completion.c */
 /* What may stand next behind the words that were typed, a name a line (completion_names.c). */
 enum cli_exit completion_names(struct cli *c);
+/* Return the option that this word is, if it still needs its value. */
+enum verb_option completion_open_option(const char *word);
 
 /* transfers cancel of a whole NACHA file. is_nowhere: set if no payment is of a file of this id; then nothing was
  * said or done (verbs_cancel.c). */

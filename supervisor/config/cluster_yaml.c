@@ -157,7 +157,7 @@ static bool read_hash(const struct key_input *in)
            ((token_is_id(token->name) && token_hash_read(hash, &token->hash)) ||
             yaml_fail(in->r, token->line,
                       "tokens: %d hexadecimal digits as name and %d as hash are expected, as 'shardgate "
-                      "export' prints them; 'shardgate tokens create' makes a token",
+                      "config export' prints them; 'shardgate tokens create' makes a token",
                       TOKEN_ID_SIZE - 1, 2 * SHA256_SIZE));
 }
 

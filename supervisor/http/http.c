@@ -140,7 +140,9 @@ static void refuse_size(struct http_visit *v)
     char why[128];
     (void)snprintf(why, sizeof why, "the content is larger than %zu bytes: send it in parts",
                    v->route->body_max_bytes);
-    http_fail_large(v, why);
+    http_fail_large(v, v->route->body_max_bytes > 0
+                           ? why
+                           : "this route takes no body: put its arguments in the query string");
 }
 
 static size_t on_head(void *impl, struct http_exchange *x)

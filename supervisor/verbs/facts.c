@@ -1,4 +1,5 @@
 /* The columns of the table that need nothing of a node. */
+#include "supervisor/verbs/spec.h"
 #include "supervisor/verbs/table.h"
 
 #include "proto/proposal.h"
@@ -17,4 +18,9 @@ static const struct verb_facts facts[REQUEST_KINDS] = {
 const struct verb_facts *verb_facts(enum request_kind kind)
 {
     return &facts[(unsigned)kind < REQUEST_KINDS ? kind : REQUEST_NONE];
+}
+
+enum verb_right verb_role(const struct verb_spec *v)
+{
+    return v->right != RIGHT_NONE ? v->right : verb_facts(v->kind)->right;
 }

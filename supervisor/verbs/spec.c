@@ -1,5 +1,6 @@
 #include "supervisor/verbs/spec.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "proto/base/check.h"
@@ -25,6 +26,7 @@ const char *verb_group_title(enum verb_group group)
 #define SENDS(id) .kind = REQUEST_##id,
 #define CLI(place, function, layout) .where = VERB_##place,
 #define SAYS(template) .sentence = (template),
+#define ROLE(role, note) .right = RIGHT_##role, .role_note = (note),
 #define VERIFY(text) .verify_with = (text),
 const struct verb_spec verb_specs[] = {
 #include "supervisor/verbs/verbs.def"
@@ -107,4 +109,22 @@ struct span verb_arg_wire_value(const struct verb_arg *arg, struct span value, s
     memcpy(name, prefix.p, prefix.n);
     memcpy(name + prefix.n, value.p, value.n);
     return span_of(name, prefix.n + value.n);
+}
+
+struct span verb_default_client(struct span peer, struct arena *a)
+{
+    const char *address = arena_cstr(a, peer);
+    const char *colon = strrchr(address, ':');
+    const char *host = strstr(address, "://");
+
+    if (strncmp(address, "ipc://", strlen("ipc://")) == 0 || host == NULL || colon == host ||
+        colon[1 + strspn(colon + 1, "0123456789")] != '\0') {
+        return SPAN_NONE;
+    }
+    unsigned long port = strtoul(colon + 1, NULL, 10);
+    if (port == 0 || port >= UINT16_MAX) {
+        return SPAN_NONE;
+    }
+    host += strlen("://");
+    return span_str(arena_printf(a, "tcp://%.*s:%lu", (int)(colon - host), host, port + 1));
 }

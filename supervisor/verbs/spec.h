@@ -3,6 +3,7 @@
 #define SUPERVISOR_VERBS_SPEC_H
 
 #include "proto/client.h"
+#include "supervisor/base/verb.h"
 
 #define OPTION_NAME(id, name, letter, placeholder) OPTION_##id,
 enum verb_option {
@@ -100,6 +101,8 @@ struct verb_spec {
     const char *example;
     const struct verb_arg *args; /* NULL: none. Walk them with verb_arg_next(). */
     const char *sentence;        /* NULL: none. */
+    enum verb_right right;       /* RIGHT_NONE: that of its request. Read it with verb_role(). */
+    const char *role_note;       /* Continues "Needs the role X". NULL: none. */
     const char *verify_with;     /* NULL: none. */
 };
 
@@ -129,5 +132,9 @@ const char *verb_arg_placeholder(const struct verb_arg *arg);
  * prefix. A shard's proposal, "231380104-17", becomes its number, and sets *shard. */
 struct span verb_arg_wire_value(const struct verb_arg *arg, struct span value, struct arena *a,
                                 struct aba *shard);
+
+/* Return the client address that goes with a peer address by default: the next port, as 'shardgate init' has it. It is
+ * in the arena, or empty if there is no such port. */
+struct span verb_default_client(struct span peer, struct arena *a);
 
 #endif

@@ -7,6 +7,10 @@
 /* kind REQUEST_NONE for a kind that is no verb. */
 const struct verb_facts *verb_facts(enum request_kind kind);
 
+struct verb_spec;
+/* Return the role that a verb needs, or RIGHT_NONE if it asks no node. */
+enum verb_right verb_role(const struct verb_spec *v);
+
 struct verb;
 struct view;
 struct view_args;

@@ -206,10 +206,10 @@ enum cli_exit run_token_create(struct cli *c)
 static json_t *verbs_of(enum verb_right right)
 {
     json_t *list = json_array();
-    for (unsigned k = REQUEST_NONE + 1; k < REQUEST_KINDS; k++) {
-        const struct verb_facts *f = verb_facts((enum request_kind)k);
-        if (f->kind != REQUEST_NONE && f->right == right) {
-            CHECK(json_array_append_new(list, json_string(request_kind_name(f->kind))) == 0);
+    for (const struct verb_spec *v = verb_specs; v < verb_specs + verb_specs_count; v++) {
+        if (v->group != GROUP_HIDDEN && verb_role(v) == right) {
+            CHECK(json_array_append_new(list, json_string(v->name)) == 0);
+            CHECK(v->alias == NULL || json_array_append_new(list, json_string(v->alias)) == 0);
         }
     }
     return list;

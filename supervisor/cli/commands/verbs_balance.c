@@ -73,11 +73,11 @@ static void take_group(struct cli *c, struct cluster *k, size_t node, const json
     k->led_count++;
 }
 
-static enum cli_exit look(struct cli *c, struct cluster *out)
+static enum cli_exit look(struct cli *c, bool needs_all, struct cluster *out)
 {
     struct leads l;
     size_t total = 0;
-    enum cli_exit status = leads_ask(c, NULL, &l);
+    enum cli_exit status = needs_all ? leads_ask_whole(c, &l) : leads_ask(c, NULL, &l);
     if (status != CLI_DONE) {
         return status;
     }
@@ -108,14 +108,14 @@ static int by_group(const void *a, const void *b)
 }
 
 /* What happened between two looks. wait: false ends it. */
-static enum cli_exit measure(struct cli *c, bool (*wait)(int ms), struct cluster *out)
+static enum cli_exit measure(struct cli *c, bool needs_all, bool (*wait)(int ms), struct cluster *out)
 {
     struct cluster before;
-    enum cli_exit status = look(c, &before);
+    enum cli_exit status = look(c, needs_all, &before);
     if (status != CLI_DONE || !wait(SAMPLE_MS)) {
         return status == CLI_DONE ? CLI_FAILED : status;
     }
-    status = look(c, out);
+    status = look(c, needs_all, out);
     if (status != CLI_DONE) {
         return status;
     }
@@ -173,7 +173,7 @@ static json_t *top_json(struct cluster *k, uint64_t limit)
 enum cli_exit top_measure(struct cli *c, bool (*wait)(int ms), json_t **out)
 {
     struct cluster k;
-    enum cli_exit status = measure(c, wait, &k);
+    enum cli_exit status = measure(c, false, wait, &k);
     *out = status == CLI_DONE ? top_json(&k, UINT64_MAX) : NULL;
     return status;
 }
@@ -192,7 +192,7 @@ enum cli_exit run_top(struct cli *c)
         struct arena kept = c->arena; /* This look's memory goes with it. */
         c->arena = ARENA_INIT;
         cli_begin_time(c);
-        status = measure(c, cli_wait, &k);
+        status = measure(c, false, cli_wait, &k);
         if (status == CLI_DONE) {
             json_t *document = top_json(&k, limit);
             cli_show(c, document);
@@ -300,7 +300,7 @@ enum cli_exit run_rebalance(struct cli *c)
     if (!by_load && strcmp(by, "count") != 0) {
         return cli_fail(c, CLI_USAGE, "--by %.32s: load or count is expected", by);
     }
-    enum cli_exit status = by_load ? measure(c, cli_wait, &k) : look(c, &k);
+    enum cli_exit status = by_load ? measure(c, true, cli_wait, &k) : look(c, true, &k);
     if (status != CLI_DONE) {
         return status;
     }

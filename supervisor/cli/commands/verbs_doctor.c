@@ -173,13 +173,15 @@ enum cli_exit run_doctor(struct cli *c)
     const struct request list = {.kind = REQUEST_NODES_LIST};
     const struct request r = {.kind = REQUEST_DOCTOR, .timeout_ms = DOCTOR_ANSWER_MS};
     struct node_answer answers[NODES_MAX];
-    json_t *nodes;
+    json_t *nodes = NULL;
 
     if (path != NULL) {
         return doctor_machine(c, path);
     }
     enum cli_exit status = cli_fetch(c, &list, &nodes);
+    status = status == CLI_DONE ? cli_check_sees_all(c, nodes) : status;
     if (status != CLI_DONE) {
+        json_decref(nodes);
         return status;
     }
     json_t *rows = json_array();

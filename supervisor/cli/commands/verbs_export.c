@@ -386,6 +386,18 @@ static enum cli_exit make(struct export *x, const struct range *ranges, size_t c
     return status;
 }
 
+/* An archive of only the caller's shards would pass for a complete one. */
+static enum cli_exit check_caller(struct cli *c)
+{
+    const struct request r = {.kind = REQUEST_NODES_LIST};
+    json_t *nodes = NULL;
+    enum cli_exit status = c->args.option[OPTION_DATA_DIR] == NULL ? cli_fetch(c, &r, &nodes) : CLI_DONE;
+
+    status = status == CLI_DONE ? cli_check_sees_all(c, nodes) : status;
+    json_decref(nodes);
+    return status;
+}
+
 enum cli_exit run_archive(struct cli *c)
 {
     struct export x = {.cli = c};
@@ -395,7 +407,8 @@ enum cli_exit run_archive(struct cli *c)
     if (c->args.option[OPTION_OUT] == NULL) {
         return cli_fail(c, CLI_USAGE, "--out DIR is needed: where the archive is to stand");
     }
-    enum cli_exit status = look(&x, &ranges, &count);
+    enum cli_exit status = check_caller(c);
+    status = status == CLI_DONE ? look(&x, &ranges, &count) : status;
     arena_reset(&c->arena);
     if (status == CLI_DONE && count == 0) {
         (void)cli_fail(c, CLI_DONE, "nothing has stood for its retention that no archive has: none was made");

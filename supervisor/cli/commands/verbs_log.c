@@ -11,6 +11,7 @@
 #include "supervisor/cli/pages.h"
 #include "supervisor/cli/verbs.h"
 #include "supervisor/base/words.h"
+#include "supervisor/verbs/views/view.h"
 
 #define FOLLOW_MS 250
 #define FOLLOW_ALL_MS 1000 /* A list of many shards is work for a node. */
@@ -428,8 +429,7 @@ enum cli_exit run_audit_list(struct cli *c)
     const char *by = c->args.option[OPTION_BY];
     char at[SINCE_SIZE];
 
-    if (by != NULL && strchr(by, '/') == NULL && strcmp(by, CALLER_LOCAL) != 0 &&
-        strncmp(by, "token ", strlen("token ")) != 0) {
+    if (by != NULL && !view_is_caller(span_str(by))) {
         return cli_fail(
             c, CLI_USAGE,
             "--by %.64s: who asks has his kind before his name: user/%.64s or service/%.64s; '%s' "

@@ -1,5 +1,4 @@
 /* replica add|remove|move, nodes add|remove|replace|set-address, op ...: what takes its time, and waiting for it. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -91,19 +90,6 @@ static enum cli_exit wait(struct cli *c, const char *operation, struct aba shard
     }
 }
 
-/* The next port, as 'shardgate init' has it; NULL: the address has none. */
-static const char *client_behind(struct cli *c, const char *address)
-{
-    const char *colon = strrchr(address, ':');
-    const char *host = strstr(address, "://");
-    uint64_t port = 0;
-    if (strncmp(address, "ipc://", 6) == 0 || host == NULL || colon == host ||
-        !args_number(colon + 1, &port) || port == 0 || port >= 65535) {
-        return NULL;
-    }
-    return arena_printf(&c->arena, "tcp://%.*s:%" PRIu64, (int)(colon - host - 3), host + 3, port + 1);
-}
-
 static bool has_changes(const json_t *done)
 {
     return json_array_size(json_object_get(done, "changes")) > 0;
@@ -117,13 +103,13 @@ enum cli_exit run_operation(struct cli *c)
     json_t *done;
 
     if (address != NULL && c->args.option[OPTION_CLIENT] == NULL) {
-        const char *client = client_behind(c, address);
-        if (client == NULL) {
+        struct span client = verb_default_client(span_str(address), &c->arena);
+        if (client.n == 0) {
             return cli_fail(c, CLI_USAGE,
                             "--client ADDR is needed, too: %.200s has no port that another one follows",
                             address);
         }
-        cli_argument(c, &r, "client", client);
+        cli_argument_span(c, &r, "client", client);
     }
     if (c->args.option[OPTION_DRY_RUN] != NULL) {
         cli_argument(c, &r, "dry_run", "true");
@@ -141,7 +127,7 @@ enum cli_exit run_operation(struct cli *c)
     if (operation[0] == '\0' || only_plan || c->args.option[OPTION_NO_WAIT] != NULL) {
         if (c->args.output != OUTPUT_TEXT) {
             cli_show(c, done);
-        } else if (only_plan || (operation[0] == '\0' && has_changes(done))) {
+        } else if (has_changes(done) && (only_plan || operation[0] == '\0')) {
             cli_show_changes(done);
         } else {
             (void)puts(operation[0] == '\0' ? "it is so already: nothing was to be changed" : operation);

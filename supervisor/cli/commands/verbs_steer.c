@@ -171,14 +171,16 @@ static void judge_groups(struct cli *c, const json_t *groups, const char *node, 
     }
 }
 
-/* Groups that would lose their quorum without the node; NULL: said why that is not known. */
-static json_t *find_unsafe(struct cli *c, const char *node, const struct aba *shards, size_t count)
+/* Set *out to the groups that would lose their quorum without the node. Return CLI_DONE, or print why that is not known. */
+static enum cli_exit find_unsafe(struct cli *c, const char *node, const struct aba *shards, size_t count,
+                                 json_t **out)
 {
     struct leads l;
     char aba[ABA_TEXT_SIZE];
+    enum cli_exit status = leads_ask_whole(c, &l);
 
-    if (leads_ask(c, NULL, &l) != CLI_DONE) {
-        return NULL;
+    if (status != CLI_DONE) {
+        return status == CLI_REFUSED ? status : CLI_UNREACHED;
     }
     json_t *unsafe = json_array();
     json_t *led = json_object();
@@ -195,7 +197,8 @@ static json_t *find_unsafe(struct cli *c, const char *node, const struct aba *sh
     }
     json_decref(led);
     leads_release(&l);
-    return unsafe;
+    *out = unsafe;
+    return CLI_DONE;
 }
 
 enum cli_exit run_safe_to_stop(struct cli *c)
@@ -204,7 +207,7 @@ enum cli_exit run_safe_to_stop(struct cli *c)
     uint64_t until_ms = monitor_now_ms() + SETTLE_MS;
     struct aba *shards;
     size_t count;
-    json_t *unsafe;
+    json_t *unsafe = NULL;
     enum cli_exit status = cli_node(c, node);
 
     status = status == CLI_DONE ? cli_shards(c, &shards, &count) : status;
@@ -212,9 +215,9 @@ enum cli_exit run_safe_to_stop(struct cli *c)
         return status;
     }
     for (;;) {
-        unsafe = find_unsafe(c, node, shards, count);
-        if (unsafe == NULL) {
-            return CLI_UNREACHED;
+        status = find_unsafe(c, node, shards, count, &unsafe);
+        if (status != CLI_DONE) {
+            return status;
         }
         bool is_over = monitor_now_ms() >= until_ms || cli_left_ms(c) == 0;
         if (json_array_size(unsafe) == 0 || is_over || !cli_wait(LOOK_MS)) {

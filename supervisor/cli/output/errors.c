@@ -87,6 +87,18 @@ enum cli_exit cli_fail_as(const struct cli *c, enum sg_err err, const char *fmt,
     return cli_exit_of(err);
 }
 
+enum cli_exit cli_fail_coded(const struct cli *c, enum cli_exit status, enum sg_err err, const char *fmt, ...)
+{
+    char text[TEXT_SIZE];
+    va_list args;
+
+    va_start(args, fmt);
+    (void)vsnprintf(text, sizeof text, fmt, args);
+    va_end(args);
+    print_line(c, status, sg_err_name(err), text, true);
+    return status;
+}
+
 void cli_note(const struct cli *c, const char *fmt, ...)
 {
     char text[TEXT_SIZE];

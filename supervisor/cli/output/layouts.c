@@ -125,6 +125,9 @@ static const struct column transfers[] = {
     {"UNTIL", "held_until", CELL_TIME, false, true},
     {"HELD", "held_why", CELL_TEXT, true},
     {"STREAM", "stream", CELL_TEXT, true, .is_rare = true},
+    {"ORIGINATOR", "originator", CELL_TEXT, true},
+    {"EFFECTIVE DATE", "effective_entry_date", CELL_TEXT, true},
+    {"TRACE", "trace", CELL_NUMBER, true},
 };
 static const struct column found[] = {
     {"SHARD", "routing_number", CELL_TEXT},  {"ID", "id", CELL_ID},
@@ -241,8 +244,13 @@ static const struct column checks[] = {
     {"FOUND", "text", CELL_TEXT},
 };
 static const struct column events[] = {
-    {"CURSOR", "cursor", CELL_NUMBER}, {"TIME", "time", CELL_TIME}, {"KIND", "kind", CELL_TEXT},
-    {"SUBJECT", "subject", CELL_TEXT}, {"TEXT", "text", CELL_TEXT},
+    {"CURSOR", "cursor", CELL_NUMBER},
+    {"TIME", "time", CELL_TIME},
+    {"KIND", "kind", CELL_TEXT},
+    {"SUBJECT", "subject", CELL_TEXT},
+    {"TRANSFER ID", "transfer_id", CELL_ID, true},
+    {"TRACE NUMBER", "trace_number", CELL_TEXT, true},
+    {"TEXT", "text", CELL_TEXT},
 };
 static const struct column events_all[] = {
     {"SHARD", "routing_number", CELL_TEXT},
@@ -250,6 +258,8 @@ static const struct column events_all[] = {
     {"TIME", "time", CELL_TIME},
     {"KIND", "kind", CELL_TEXT},
     {"SUBJECT", "subject", CELL_TEXT},
+    {"TRANSFER ID", "transfer_id", CELL_ID, true},
+    {"TRACE NUMBER", "trace_number", CELL_TEXT, true},
     {"TEXT", "text", CELL_TEXT},
 };
 static const struct column entries[] = {
@@ -617,9 +627,9 @@ static const struct column rates[] = {
     {"ORIGINATOR", "originator", CELL_TEXT},
     {"DEBITS", "debits", CELL_NUMBER},
     {"RETURNED", "overall.returned", CELL_NUMBER},
-    {"OVERALL", "overall.rate", CELL_TEXT},
-    {"ADMINISTRATIVE", "administrative.rate", CELL_TEXT},
-    {"UNAUTHORIZED", "unauthorized.rate", CELL_TEXT},
+    {"OVERALL", "overall.rate", CELL_PERCENT},
+    {"ADMINISTRATIVE", "administrative.rate", CELL_PERCENT},
+    {"UNAUTHORIZED", "unauthorized.rate", CELL_PERCENT},
     {"ABOVE ITS LIMIT", "over", CELL_LIST},
 };
 static const struct column limits[] = {

@@ -371,6 +371,10 @@ static void csv_cell(const struct column *c, const json_t *row, struct bytes *sc
     table_cell(value, c->kind == CELL_LIST ? CELL_LIST : CELL_TEXT, scratch);
     bytes_append(scratch, "", 1);
     const char *text = (const char *)scratch->p;
+    if (c->kind == CELL_PERCENT) {
+        bytes_append(out, text, strspn(text, "0123456789."));
+        return;
+    }
     bool is_formula = strspn(text + strspn(text, " "), "=+-@") > 0;
     bytes_printf(out, "\"%s", is_formula ? "'" : "");
     for (; *text != '\0'; text++) {
@@ -424,6 +428,9 @@ static void record_line(struct record *r, char *key, const json_t *value)
         kind = CELL_CENTS;
     } else if (json_is_integer(value) && strcmp(key, "amount") == 0) {
         kind = CELL_CENTS;
+    } else if (json_is_string(json_array_get(value, 0)) && strcmp(key, "addenda") != 0 &&
+               strcmp(key, "metadata") != 0) {
+        kind = CELL_LIST; /* Those two are free text, which may have commas. */
     }
     if (r->out == NULL) {
         r->width = strlen(key) > r->width ? strlen(key) : r->width;

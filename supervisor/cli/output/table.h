@@ -13,7 +13,7 @@
  * is RFC 3339 in UTC, printed in the local zone. ID is a transfer's: one that is
  * longer than ids may be, since it was never accepted, is cut and ends with "...". LIST is
  * an array of texts. DURATION is milliseconds, printed as 40s, 3m20s or 2h05m, to the right. Of a DIGEST a table
- * with a limit shows the first TABLE_DIGEST_SIZE digits. */
+ * with a limit shows the first TABLE_DIGEST_SIZE digits. PERCENT is a text such as "0.50 %", and a number in CSV. */
 enum cell_kind {
     CELL_TEXT,
     CELL_ID,
@@ -22,7 +22,8 @@ enum cell_kind {
     CELL_TIME,
     CELL_LIST,
     CELL_DURATION,
-    CELL_DIGEST
+    CELL_DIGEST,
+    CELL_PERCENT
 };
 
 struct column {

@@ -94,6 +94,15 @@ static void begun(struct http_visit *v, const struct reply *r, size_t number)
     }
 }
 
+static struct span last_part(struct span path)
+{
+    size_t at = path.n;
+    while (at > 0 && path.p[at - 1] != '/') {
+        at--;
+    }
+    return at == 0 ? path : span_of(path.p + at, path.n - at);
+}
+
 void http_run_inbound(struct http_visit *v)
 {
     struct span body = span_bytes(&v->x->body);
@@ -108,7 +117,8 @@ void http_run_inbound(struct http_visit *v)
     u->args[ARG_AT_SIZE] = number_arg(v, "size", body.n);
     v->work = u;
 
-    struct request_arg args[] = {u->args[ARG_AT_SHA256], u->args[ARG_AT_SIZE], v->target.args[0]};
+    struct request_arg args[] = {
+        u->args[ARG_AT_SHA256], u->args[ARG_AT_SIZE], {span_str("name"), last_part(v->target.args[0].value)}};
     const struct request r = {.kind = REQUEST_INBOUND_PUT,
                               .routing_number = v->routing_number,
                               .args = args,

@@ -33,7 +33,8 @@ static void show_row(struct ui_table *t, const json_t *row)
     ui_cell(t);
     ui_time(out, ui_text(row, "started"));
     ui_cell(t);
-    ui_command(out, is_drained ? "shardgate undrain %s" : "shardgate drain %s --reason \"WHY\"", name);
+    ui_command(out, is_drained ? "shardgate nodes undrain %s" : "shardgate nodes drain %s --reason \"WHY\"",
+               name);
 }
 
 static void show_machine(struct bytes *out, const json_t *self)

@@ -145,7 +145,7 @@ struct span rights_submitter(const struct call *c)
 static bool reads_own_payment(const struct call *c)
 {
     return c->node->options.verbs[c->request.kind].facts.is_for_submitter && rights_submitter(c).n > 0 &&
-           !request_flag(&c->request, "reveal") && c->node->model->level.level >= LEVEL_CALLERS;
+           c->node->model->level.level >= LEVEL_CALLERS;
 }
 
 /* Who he is and what he may, as this node's catalog has it. */
@@ -161,6 +161,12 @@ static void recognise(struct call *c, struct known_caller *k)
     }
     (void)snprintf(c->name, sizeof c->name, "%s", k->name);
     c->four_eyes |= c->node->model == NULL ? 0 : c->node->model->cluster.four_eyes;
+}
+
+void rights_refuse_scope(struct call *c, const char *why)
+{
+    note(c, "another routing number");
+    call_fail(c, SG_REFUSED, "%s may ask about some routing numbers only, and %s", c->name, why);
 }
 
 /* Check the request of a user who is limited to routing numbers. Return false if c has been answered. */
@@ -184,8 +190,7 @@ static bool is_in_scope(struct call *c, const struct known_caller *k)
         why = "this list is filtered only after 'shardgate upgrade finalize'";
     }
     if (why != NULL) {
-        note(c, "another routing number");
-        call_fail(c, SG_REFUSED, "%s may ask about some routing numbers only, and %s", k->name, why);
+        rights_refuse_scope(c, why);
     }
     return why == NULL;
 }
@@ -200,8 +205,8 @@ static bool judge(struct call *c, const struct known_caller *k)
             call_fail(c, SG_REFUSED, "%s %s: 'shardgate tokens create' makes another", k->name, k->token);
             return false;
         }
-        needed = has(c, needed) && request_flag(&c->request, "reveal") ? RIGHT_REVEAL : needed;
-        if (!reads_own_payment(c) && !rights_have(c, needed)) {
+        if ((!reads_own_payment(c) && !rights_have(c, needed)) ||
+            (request_flag(&c->request, "reveal") && !rights_have(c, RIGHT_REVEAL))) {
             return false;
         }
         if (k->user != NULL && k->user->routing_numbers_count > 0 && !is_in_scope(c, k)) {

@@ -19,6 +19,9 @@ bool rights_have(struct call *c, enum verb_right right);
 /* Find the routing numbers that an authorized caller may see. Call on lane 0. */
 void rights_sight(const struct call *c, struct sight *out);
 
+/* Refuse and record a request that reaches beyond the caller's routing numbers. why ends the sentence. */
+void rights_refuse_scope(struct call *c, const char *why);
+
 /* Return the name of an authorized caller who may submit but not read, and otherwise an empty span. Such a caller's
  * payments record the name, and the caller sees only the payments that have it. The span is c's. */
 struct span rights_submitter(const struct call *c);

@@ -153,6 +153,16 @@ static void change_user(struct call *c, struct user_settings *u)
     change(c, &wanted);
 }
 
+/* An empty list is more likely an unset variable than a request for every routing number. */
+static bool has_empty_limit(const struct request *r)
+{
+    bool is_empty = false;
+    for (size_t i = 0; i < r->args_count; i++) {
+        is_empty = is_empty || (span_is(r->args[i].name, "routing_numbers") && r->args[i].value.n == 0);
+    }
+    return is_empty;
+}
+
 /* One who is there gets these roles in place of his, and is let in again. */
 void verb_users_add(struct call *c, struct lane_slot *slot)
 {
@@ -178,7 +188,13 @@ void verb_users_add(struct call *c, struct lane_slot *slot)
                   NAME_SIZE_MAX, USER_SHARDS_MAX);
         return;
     }
-    change_user(c, &u);
+    if (u.roles == 0) {
+        call_fail(c, SG_INVALID, "roles: at least one is needed; 'shardgate roles' lists them");
+    } else if (has_empty_limit(&c->request)) {
+        call_fail(c, SG_INVALID, "routing_numbers is empty: name at least one, or leave it out to grant all");
+    } else {
+        change_user(c, &u);
+    }
 }
 
 /* Let one admin take access away without a second one. The catalog still refuses a change that would leave fewer

@@ -21,7 +21,7 @@ static void proposed(struct proposal *p, enum sg_err err)
     struct catalog_result r;
 
     if (err == SG_OK && catalog_result_decode(p->result, &c->exec.arena, &r) != SG_OK) {
-        call_fail(c, SG_UNKNOWN, "the catalog's answer could not be read: see 'shardgate export'");
+        call_fail(c, SG_UNKNOWN, "the catalog's answer could not be read: see 'shardgate config export'");
         return;
     }
     if (err != SG_OK) {

@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shard/ach/rules/stream.h"
 #include "supervisor/config/cluster_yaml.h"
+#include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/verbs.h"
 
@@ -172,6 +174,37 @@ static bool take_replicas(struct call *c, struct shard_settings *out)
     return true;
 }
 
+static bool uses_endpoint(const struct shard_settings *s, struct span endpoint)
+{
+    struct span streams[STREAMS_MAX];
+    bool is_used = span_eq(s->endpoint, endpoint);
+    for (size_t i = stream_endpoints(s, streams); i > 0 && !is_used; i--) {
+        is_used = span_eq(streams[i - 1], endpoint);
+    }
+    return is_used;
+}
+
+/* A caller who is limited to routing numbers may copy only those shards, and name only an endpoint that one of them
+ * uses. Return false if c has been answered. */
+static bool may_copy(struct call *c, struct aba like, struct span endpoint)
+{
+    struct sight sight;
+
+    rights_sight(c, &sight);
+    bool may_use = sight.is_all || endpoint.n == 0;
+    for (size_t i = 0; i < sight.count && !may_use; i++) {
+        const struct catalog_shard *s = catalog_model_shard(c->node->model, sight.only[i]);
+        may_use = s != NULL && uses_endpoint(&s->settings, endpoint);
+    }
+    const char *why = !sight_has(&sight, like) ? "the shard to copy is none of them"
+                      : !may_use               ? "none of them uses this endpoint"
+                                               : NULL;
+    if (why != NULL) {
+        rights_refuse_scope(c, why);
+    }
+    return why == NULL;
+}
+
 /* A routing number is one more bank, or one more way into the same: nearly all of it is as another shard has it,
  * and what is not is said. The same again finds it as it is wanted. */
 void verb_shards_create(struct call *c, struct lane_slot *slot)
@@ -187,6 +220,9 @@ void verb_shards_create(struct call *c, struct lane_slot *slot)
     arena_reset(&c->exec.arena); /* It may be tried many times. */
     const struct catalog_shard *other =
         aba_parse(like, &template, NULL) == SG_OK ? catalog_model_shard(m, template) : NULL;
+    if (!may_copy(c, template, endpoint)) {
+        return;
+    }
     if (other == NULL || c->request.routing_number.n == 0) {
         call_fail(
             c, SG_INVALID,
@@ -205,7 +241,7 @@ void verb_shards_create(struct call *c, struct lane_slot *slot)
         bool is_same = span_eq(now.endpoint, s.endpoint) && span_eq(now.destination_name, s.destination_name);
         if (!is_same) {
             call_fail(c, SG_EXISTS,
-                      "this shard is there already, with other settings: 'shardgate export' shows "
+                      "this shard is there already, with other settings: 'shardgate config export' shows "
                       "them, and 'shardgate apply' changes them");
             return;
         }

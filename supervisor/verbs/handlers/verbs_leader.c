@@ -111,11 +111,11 @@ static bool transfer_is_wanted(struct call *c, const struct lane_slot *s, const 
     const struct lane *l = s->lane;
     uint64_t to = c->exec.number;
     const char *outcome = "REFUSED_DRAINED";
-    char why[3 * NAME_SIZE_MAX];
+    char why[2 * NAME_SIZE_MAX + 80];
     char aba[ABA_TEXT_SIZE];
 
     if (to != 0 && (l->drained & 1u << (to - 1)) != 0) {
-        (void)snprintf(why, sizeof why, "%s is drained and leads nothing: 'shardgate undrain %s' first",
+        (void)snprintf(why, sizeof why, "%s is drained and leads nothing: 'shardgate nodes undrain %s' first",
                        l->founders[to - 1].name, l->founders[to - 1].name);
     } else if (s->pinned != 0 && to != s->pinned) {
         outcome = "REFUSED_PINNED";

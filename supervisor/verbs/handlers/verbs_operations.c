@@ -7,6 +7,7 @@
 #include "supervisor/node/control/placing.h"
 #include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
+#include "supervisor/verbs/spec.h"
 #include "supervisor/verbs/verbs.h"
 
 /* --- Showing ------------------------------------------------------------------------------ */
@@ -167,6 +168,12 @@ static const struct asked *asked_of(enum request_kind kind)
     return &asked[i];
 }
 
+static struct span client_of(struct call *c)
+{
+    struct span client = request_arg(&c->request, "client");
+    return client.n > 0 ? client : verb_default_client(request_arg(&c->request, "peer"), &c->arena);
+}
+
 void verb_operation(struct call *c, struct lane_slot *slot)
 {
     const struct request *r = &c->request;
@@ -178,7 +185,7 @@ void verb_operation(struct call *c, struct lane_slot *slot)
                                 .by = span_str(c->name),
                                 .reason = request_arg(r, "reason"),
                                 .peer = request_arg(r, "peer"),
-                                .client = request_arg(r, "client"),
+                                .client = client_of(c),
                                 .zone = request_arg(r, "zone"),
                                 .is_standby = call_flag(c, "standby"),
                                 .is_forced = call_flag(c, "force"),
@@ -217,9 +224,8 @@ void verb_set_address(struct call *c, struct lane_slot *slot)
 
     (void)slot;
     arena_reset(&c->exec.arena);
-    enum sg_err err =
-        catalog_plan_address(c->node->model, request_arg(r, "node"), request_arg(r, "peer"),
-                             request_arg(r, "client"), &c->exec.arena, &c->exec.plan, why, sizeof why);
+    enum sg_err err = catalog_plan_address(c->node->model, request_arg(r, "node"), request_arg(r, "peer"),
+                                           client_of(c), &c->exec.arena, &c->exec.plan, why, sizeof why);
     if (err != SG_OK) {
         call_fail(c, err, "%s", why);
     } else {

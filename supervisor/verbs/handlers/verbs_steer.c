@@ -98,6 +98,19 @@ void verb_steer(struct call *c, struct lane_slot *slot)
 }
 
 /* "n1" or "n1,n2"; "none". As a configuration that says so of this shard. */
+/* Return false if c has been answered. */
+static bool is_node_or_empty(struct call *c, struct span name)
+{
+    char text[NAME_SIZE_MAX + 1];
+
+    if (name.n > 0 && node_founder_named(c->node, name) == NULL) {
+        call_fail(c, SG_NOTFOUND, "there is no node %s: 'shardgate nodes list' shows them",
+                  span_cstr(name, text, sizeof text));
+        return false;
+    }
+    return true;
+}
+
 void verb_prefer(struct call *c, struct lane_slot *slot)
 {
     const struct catalog_shard *s = catalog_model_shard(c->node->model, c->request.routing_number);
@@ -115,6 +128,9 @@ void verb_prefer(struct call *c, struct lane_slot *slot)
     struct shard_settings changed = s->settings;
     changed.preferred = span_is(to, "none") ? SPAN_NONE : span_of(to.p, first);
     changed.preferred_else = comma != NULL ? span_of(comma + 1, to.n - first - 1) : SPAN_NONE;
+    if (!is_node_or_empty(c, changed.preferred) || !is_node_or_empty(c, changed.preferred_else)) {
+        return;
+    }
     const struct cluster_settings wanted = {.shards = &changed, .shards_count = 1};
     enum sg_err err =
         to.n > 0 ? catalog_plan(c->node->model, &wanted, &c->exec.arena, &c->exec.plan, why, sizeof why)
@@ -156,7 +172,7 @@ static void add_steering(const struct node *n, struct symptoms *list)
         char node[NAME_SIZE_MAX + 1];
         (void)span_cstr(m->drains[i].name, node, sizeof node);
         steering_text(&m->drains[i], "is drained", what, sizeof what);
-        (void)snprintf(text, sizeof text, "%s: 'shardgate undrain %s' ends it", what, node);
+        (void)snprintf(text, sizeof text, "%s: 'shardgate nodes undrain %s' ends it", what, node);
         add_row(list, "drain", node, text);
     }
     for (size_t i = 0; i < m->pins_count; i++) {

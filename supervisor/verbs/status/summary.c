@@ -142,7 +142,7 @@ static void fill_capacity(struct shard_summary *out, struct rows *rows, const st
         if (state_waits_for_export(rows, &s, now_ms, &waits) == SG_OK && waits) {
             trouble(out, "retention",
                     "files have stood for their retention of %u days, and stay until an archive has them: "
-                    "'shardgate export --out DIR' makes one",
+                    "'shardgate archive create --out DIR' makes one",
                     settings_retention_days(&s));
         }
         uint32_t lines = s.shard.max_lines;

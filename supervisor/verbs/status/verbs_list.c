@@ -159,15 +159,21 @@ void verb_shards_list(struct call *c, struct lane_slot *slot)
 {
     struct shards_page page;
     struct sight sight;
+    struct span node = request_arg(&c->request, "node");
+    char name[NAME_SIZE_MAX + 1];
 
     (void)slot;
     if (!page_of(c, &page)) {
         return;
     }
+    if (node.n > 0 && node_founder_named(c->node, node) == NULL) {
+        call_fail(c, SG_NOTFOUND, "there is no node %s: 'shardgate nodes list' shows them",
+                  span_cstr(node, name, sizeof name));
+        return;
+    }
     rights_sight(c, &sight);
     /* One shard behind the page tells that there is more. A filter may pass over any number of them. */
-    bool is_filtered = !sight.is_all || call_flag(c, "led") || call_flag(c, "unhealthy") ||
-                       request_arg(&c->request, "node").n > 0;
+    bool is_filtered = !sight.is_all || call_flag(c, "led") || call_flag(c, "unhealthy") || node.n > 0;
     size_t enough = is_filtered || page.limit >= SIZE_MAX ? SIZE_MAX : (size_t)page.limit + 1;
     summary_gather_range(c, (struct summary_range){page.from, page.to, enough}, shards_done);
 }

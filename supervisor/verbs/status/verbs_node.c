@@ -414,10 +414,11 @@ static void attention_unconfigured(const struct node *n, struct symptoms *list)
             s->made_for == UNKNOWN_PARK
                 ? "nobody has configured it, and its payments are held: put it into the configuration "
                   "without "
-                  "hold: ('shardgate export' shows what it was given); 'shardgate transfers list %s --state "
+                  "hold: ('shardgate config export' shows what it was given); 'shardgate transfers list %s "
+                  "--state "
                   "held' has the ids for 'shardgate transfers release'"
                 : "nobody has configured it, and it sends by the settings of the template: put %s into the "
-                  "configuration ('shardgate export' shows what it was given)",
+                  "configuration ('shardgate config export' shows what it was given)",
             aba_text(s->routing_number, aba));
         attention_cause(list, "unconfigured", aba, text, "unconfigured", "");
     }

@@ -127,8 +127,8 @@ void verb_nodes_list(struct call *c, struct lane_slot *slot)
             view_add(json_array_get(nodes, i), counts[k], json_null());
         }
     }
-    call_document(c, json_pack("{s:i,s:s,s:s,s:o}", "v", 1, "cluster", c->node->cluster, "answered_by",
-                               c->node->self->name, "nodes", nodes));
+    call_document(c, json_pack("{s:i,s:s,s:s,s:b,s:o}", "v", 1, "cluster", c->node->cluster, "answered_by",
+                               c->node->self->name, "sees_all", sight.is_all, "nodes", nodes));
 }
 
 static json_t *pace_json(const struct lane *l, enum pace_of of, const char *since,

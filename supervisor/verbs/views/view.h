@@ -169,6 +169,8 @@ json_t *view_settings(struct view *v, struct bytes *out);
  * "reason","outcome",...}],"next","more"}, newest first; args->from: 0, or "next" of the page before. An
  * act stands with its outcome: "done", "unknown" when none came, or the error's name. */
 json_t *view_audit(struct view *v, const struct view_args *args);
+/* Return true if this has the form of a caller in the audit trail, such as user/alice. */
+bool view_is_caller(struct span who);
 /* audit verify: {"v":1,"first","last","checked","faults":[{"number","text"}],"signatures":[{"number",
  * "cluster","head","chain","signature","certificate"}],"next","more"}, oldest first: does each record
  * follow from the one before? Whose a signature is, is left to who has the CA. after: 0, or "next" of the

@@ -63,8 +63,40 @@ static enum sg_err add_record(struct view *v, struct arena *a, const struct audi
     return SG_OK;
 }
 
+/* Times are compared as text, so since may stop anywhere after the year. */
+static bool is_time_prefix(struct span since)
+{
+    static const char form[] = "0000-00-00T00:00:00";
+    size_t n = since.n - (since.p[since.n - 1] == 'Z');
+    bool is_valid = n >= strlen("0000");
+    struct day day;
+
+    for (size_t i = 0; is_valid && i < n && form[i] != '\0'; i++) {
+        is_valid = form[i] == '0' ? since.p[i] >= '0' && since.p[i] <= '9' : since.p[i] == (uint8_t)form[i];
+    }
+    return is_valid &&
+           (n < DAY_TEXT_SIZE - 1 || day_parse(span_of(since.p, DAY_TEXT_SIZE - 1), &day) == SG_OK);
+}
+
+bool view_is_caller(struct span who)
+{
+    const struct span token = span_str("token ");
+    return span_is(who, CALLER_LOCAL) || (who.n > 0 && memchr(who.p, '/', who.n) != NULL) ||
+           (who.n >= token.n && span_eq(span_of(who.p, token.n), token));
+}
+
 json_t *view_audit(struct view *v, const struct view_args *args)
 {
+    if (args->by.n > 0 && !view_is_caller(args->by)) {
+        (void)view_fail(v, SG_INVALID,
+                        "by: expected a caller such as user/alice, service/payroll or " CALLER_LOCAL);
+        return NULL;
+    }
+    if (args->since.n > 0 && !is_time_prefix(args->since)) {
+        (void)view_fail(v, SG_INVALID,
+                        "since: expected a day or time in UTC, such as 2026-11-30 or 2026-11-30T14:00:00Z");
+        return NULL;
+    }
     struct arena a = ARENA_INIT;
     struct audit_state s;
     json_t *list = json_array();

@@ -28,7 +28,7 @@ const char *disagreement_text(const struct group_status *g, struct aba aba, cons
     (void)snprintf(
         out, DISAGREEMENT_TEXT_SIZE,
         "files are on hold: the rows on %s and %s differ, and no third replica says which are right%s. "
-        "Start the third, or name the wrong one: 'shardgate replica distrust %s %s --reason TEXT' (or %s)",
+        "Start the third, or name the wrong one: 'shardgate replica rebuild %s %s --reason TEXT' (or %s)",
         self, other, both ? "; each is right by its own count" : "; both are counting them",
         aba_text(aba, number), other, self);
     return out;

@@ -217,6 +217,33 @@ static bool fail_missing(struct view *v, struct span id, const char *text)
         text, aba, file, text[0] == '-' ? "-- " : "", shell_word(text, word, sizeof word));
 }
 
+/* A payment inherits fields from its original, which may have one too. Return false with v->err unless v->submitter
+ * submitted all of them. An original that retention has removed counts as another caller's. */
+static bool check_originals(struct view *v, const struct transfer *t)
+{
+    struct arena a = ARENA_INIT;
+    struct transfer next = *t;
+    enum sg_err err = SG_OK;
+
+    for (size_t n = 0; err == SG_OK && transfer_original(&next).n > 0; n++) {
+        struct transfer_row row;
+        err = n < LIST_VISITS_MAX ? state_transfer_by_id(v->rows, transfer_original(&next), &a, &row)
+                                  : SG_NOTFOUND;
+        if (err == SG_OK) {
+            err =
+                span_eq(row.submitter, v->submitter) ? transfer_decode(row.encoded, &a, &next) : SG_NOTFOUND;
+        }
+    }
+    arena_release(&a);
+    if (err == SG_NOTFOUND) {
+        return view_fail(v, SG_REFUSED,
+                         "This payment inherits from one that is not recorded as submitted by " SPAN_FMT
+                         ". Reading it needs the role read.",
+                         SPAN_ARG(v->submitter));
+    }
+    return err == SG_OK || view_fail(v, err, "the payment's original cannot be read");
+}
+
 bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct transfer_row *row,
                         struct transfer *t)
 {
@@ -233,6 +260,9 @@ bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct 
     }
     if (err == SG_OK) {
         err = view_content(v, row, a, t);
+    }
+    if (err == SG_OK && v->submitter.n > 0) {
+        return check_originals(v, t);
     }
     if (err == SG_NOTFOUND) {
         return fail_missing(v, id, span_cstr(id, text, sizeof text));

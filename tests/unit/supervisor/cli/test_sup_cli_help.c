@@ -172,6 +172,10 @@ static void spellings_send_the_same_request(void **state)
         {{"transfers", "hold", "231380104", "a", "--reason", "r"},
          {"transfers", "hold", "a", "--shard", "231380104", "--reason", "r"}},
         {{"transfers", "show", "a", "--shard", "231380104"}, {"transfers", "show", "231380104", "a"}},
+        {{"replica", "move", "231380104", "--from", "n1", "n2"},
+         {"replica", "move", "231380104", "--from", "n1", "--to", "n2"}},
+        {{"replica", "add", "231380104", "n2"},
+         {"replica", "add", "231380104", "--shard", "231380104", "--to", "n2"}},
         {{"undrain", "n2"}, {"nodes", "undrain", "n2"}},
         {{"changes", "list", "231380104"}, {"nocs", "list", "--shard", "231380104"}},
         {{"inbound", "look", "231380104"}, {"inbound", "poll", "231380104"}},
@@ -270,6 +274,12 @@ static void names_are_completed(void **state)
         {{"users", "show"}, "alice\n"},
         {{"services", "show"}, "payroll\n"},
         {{"tokens", "create"}, "user/alice\nservice/payroll\n"},
+        {{"replica", "add", "--shard", "231380104"}, "n1\nn2\n"},
+        {{"leader", "transfer", "231380104"}, "n1\nn2\n"},
+        {{"--timeout", "1s", "keys"}, "list\nrotate\nretire\n"},
+        {{"help", "keys"}, "list\nrotate\nretire\n"},
+        {{"users", "add", "ann", "--roles"},
+         "submit\nread\nreveal\noperate\nrelease\nconfigure\naudit\nadmin\n"},
         {{"ach", "check"}, ""},
         {{"status"}, ""},
     };
@@ -286,6 +296,26 @@ static void names_are_completed(void **state)
     }
 }
 
+static void verb_help_is_wrapped(void **state)
+{
+    struct cli_run *f = *state;
+    for (const struct verb_spec *v = verb_specs; v < verb_specs + verb_specs_count; v++) {
+        struct bytes help = BYTES_NONE;
+        if (v->group == GROUP_HIDDEN) {
+            continue;
+        }
+        help_verb(v, v->name, &help);
+        bytes_append(&help, "", 1);
+        const char *example = strstr((const char *)help.p, "\nexample:\n");
+        for (const char *line = (const char *)help.p; line < example; line += strcspn(line, "\n") + 1) {
+            assert_in_range(strcspn(line, "\n"), 0, 100);
+        }
+        bytes_release(&help);
+    }
+    assert_int_equal(cli_run(f, (const char *const[]){"help", "status", NULL}), CLI_DONE);
+    assert_non_null(strstr(f->output, "jsonl|csv\n                                Output format"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -293,6 +323,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(one_verb_is_told_alone, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(shells_get_whole_words, cli_run_make, cli_run_drop),
         cmocka_unit_test(examples_are_commands_and_templates_are_complete),
+        cmocka_unit_test_setup_teardown(verb_help_is_wrapped, cli_run_make, cli_run_drop),
         cmocka_unit_test(a_routing_number_is_a_word_or_an_option),
         cmocka_unit_test_setup_teardown(spellings_send_the_same_request, cli_run_make, cli_run_drop),
         cmocka_unit_test_setup_teardown(errors_come_as_json, cli_run_make, cli_run_drop),

@@ -232,7 +232,7 @@ static void a_pinned_shard_stays(void **state)
     assert_int_equal(node_world_leader(w, ABA_A, 1), 0);
     node_check_refused(node_world_verb(w, 0, REQUEST_SHARDS_PIN, ABA_A,
                                        (const char *const[]){"to", "n9", "reason", "test", NULL}),
-                       SG_INVALID, "node n9 holds no replica");
+                       SG_NOTFOUND, "there is no node n9");
     node_world_free(w);
 }
 
