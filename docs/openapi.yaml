@@ -7927,8 +7927,9 @@ components:
       required: [v, applied, changes]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
-        applied: {type: boolean, description: 'Whether it is in force. False for a dry run, for an open or rejected proposal, and if there was
-            nothing to change.'}
+        applied: {type: boolean, description: 'Whether it is in force. False for a dry run, for a proposal, and if there was nothing to change.'}
+        rejected: {type: boolean, description: 'True if a proposal was rejected. Then `applied` refers to the rejection, and `changes` were not
+            made.'}
         changes:
           type: array
           items: {type: string}

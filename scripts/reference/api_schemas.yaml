@@ -1278,7 +1278,8 @@ Plan:
   doc: A change to the configuration that was applied, proposed or only planned.
   with: [document]
   keys:
-    applied: bool Whether it is in force. False for a dry run, for an open or rejected proposal, and if there was nothing to change.
+    applied: bool Whether it is in force. False for a dry run, for a proposal, and if there was nothing to change.
+    rejected?: bool True if a proposal was rejected. Then `applied` refers to the rejection, and `changes` were not made.
     changes: text[] One line for each changed object, beginning with +, ~ or -.
     version?: int The version of the configuration. Absent only if a retried removal was already done.
     warnings?: text[] Warnings about the change.

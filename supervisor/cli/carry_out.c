@@ -218,10 +218,7 @@ void cli_wait_copied(struct cli *c, json_int_t version)
 void cli_wait_known(struct cli *c, const struct request *r, const json_t *answer)
 {
     json_int_t version = json_integer_value(json_object_get(answer, "version"));
-    /* A rejection applies nothing, but it is recorded in the catalog. */
-    bool is_recorded =
-        r->kind == REQUEST_PROPOSALS_REJECT || !json_is_false(json_object_get(answer, "applied"));
-    if (cli_is_change(r) && version > 0 && is_recorded) {
+    if (cli_is_change(r) && version > 0 && !json_is_false(json_object_get(answer, "applied"))) {
         cli_wait_copied(c, version);
     }
 }

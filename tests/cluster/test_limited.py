@@ -82,7 +82,7 @@ def test_a_limited_admin_stays_within_its_shards():
         c.apply("four_eyes: [users]\n")
         proposal = c.ask("users", "add", "eve", "--roles", "read")["proposal"]
         for attempt in ("a rejection", "its repetition"):
-            same(c.ask("proposals", "reject", proposal, user="bob")["applied"], False, attempt)
+            same(c.ask("proposals", "reject", proposal, user="bob")["rejected"], True, attempt)
 
 
 def test_http_checks_its_arguments():

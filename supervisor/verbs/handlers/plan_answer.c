@@ -138,11 +138,10 @@ static json_t *objects_json(const struct catalog_plan *plan)
 json_t *plan_json(const struct call *c, bool applied, uint64_t version)
 {
     const struct catalog_plan *plan = &c->exec.plan;
-    bool is_in_force = applied && c->exec.waits_as == NULL && c->request.kind != REQUEST_PROPOSALS_REJECT;
     json_t *o =
-        json_pack("{s:i,s:b,s:I,s:o,s:o,s:o}", "v", 1, "applied", is_in_force, "version", (json_int_t)version,
-                  "changes", texts_json(plan->lines, plan->lines_count), "warnings",
-                  texts_json(plan->warnings, plan->warnings_count), "shards", shards_json(plan));
+        json_pack("{s:i,s:b,s:I,s:o,s:o,s:o}", "v", 1, "applied", applied && c->exec.waits_as == NULL,
+                  "version", (json_int_t)version, "changes", texts_json(plan->lines, plan->lines_count),
+                  "warnings", texts_json(plan->warnings, plan->warnings_count), "shards", shards_json(plan));
     if (plan->differences != NULL) {
         view_add(o, "differences", plan_differences(plan));
         view_add(o, "objects", objects_json(plan));
@@ -161,6 +160,10 @@ json_t *plan_json(const struct call *c, bool applied, uint64_t version)
     }
     if (c->exec.waits_as != NULL) {
         view_add(o, "proposal", json_string(c->exec.waits_as));
+    }
+    if (c->request.kind ==
+        REQUEST_PROPOSALS_REJECT) { /* "applied" is true as in 0.2.0, and means the rejection. */
+        view_add(o, "rejected", json_true());
     }
     return o;
 }
