@@ -145,7 +145,7 @@ def operate(r, c):
     c.run("shards", "unpin", A)
     r.types("shards promote")
     r.types("journal dump", unless_empty="VOTE")
-    for begin in ("journal check", "drain", "undrain", "rebalance", "bench submit",
+    for begin in ("journal check", "nodes drain", "nodes undrain", "rebalance", "bench submit",
                   "drill leader-kill"):
         r.types(begin)
     c.run("backup", "take", "--data-dir", "n1", "--out", "n1.sgbackup")
@@ -191,7 +191,7 @@ def keep_secrets_and_archives(r, c):
     r.types("files requeue")
     until("a file waits for an export", lambda: any(sign["kind"] == "retention" for sign in c.signs()), every=0.2)
     os.mkdir(os.path.join(c.dir, "archive"))
-    r.types("export --out")
+    r.types("archive create")
 
 
 def test_commands_of_the_documents():
