@@ -50,7 +50,7 @@ class Reader:
     def __init__(self, c):
         self.c, self.left, self.wrong = c, printed(), []
         self.here = {"127.0.0.1:7411": c.nodes[0].client.removeprefix("tcp://"), "127.0.0.1:7499": "127.0.0.1:1",
-                     "/var/lib/shardgate": "n1", "/mnt/old-disk/n1": "old-disk",
+                     "/var/lib/shardgate/data": "n1", "/var/lib/shardgate": "n1", "/mnt/old-disk/n1": "old-disk",
                      "/mnt/backup/demo-n1-20261224T131500Z.sgbackup": "n1.sgbackup"}
 
     def types(self, begin, status=0, unless_empty=""):
