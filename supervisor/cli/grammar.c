@@ -129,6 +129,18 @@ static bool looks_like_aba(const char *text)
     return strlen(text) == ABA_TEXT_SIZE - 1 && strspn(text, "0123456789") == ABA_TEXT_SIZE - 1;
 }
 
+/* In a list of any length, a second routing number would be taken for a payment's ID. */
+static bool names_two_shards(const struct cli *c, size_t most)
+{
+    const struct args *a = &c->args;
+    const struct verb_arg *first = verb_word_arg(c->verb, 0);
+    struct aba aba;
+    return most == COMMAND_WORDS_MAX && first != NULL && first->type == ARG_SHARD &&
+           a->option[OPTION_SHARD] != NULL && a->words_count > 1 &&
+           strcmp(a->words[0], a->option[OPTION_SHARD]) != 0 &&
+           aba_parse(span_str(a->words[0]), &aba, NULL) == SG_OK;
+}
+
 /* "transfers list --shard ABA" becomes "transfers list ABA". A value that is given both ways counts once, but only
  * if there would be too many words otherwise: a payment's ID may equal the routing number. */
 static void options_to_words(struct cli *c, size_t most)
@@ -318,6 +330,12 @@ enum cli_exit grammar_check(struct cli *c)
         c->args.option[OPTION_DATA_DIR] = c->args.option[OPTION_ARCHIVE];
     }
     count_words(c->verb, &least, &most);
+    if (names_two_shards(c, most)) {
+        return cli_fail(
+            c, CLI_USAGE,
+            "two routing numbers are given, %s and %s. Give one, as the first word, and no --shard",
+            c->args.words[0], c->args.option[OPTION_SHARD]);
+    }
     options_to_words(c, most);
     words_to_options(c, most);
     enum cli_exit status = check_options(c);

@@ -16,6 +16,15 @@ def start(c, **more):
     c.apply(settings(A, more=more))
 
 
+def test_two_routing_numbers_are_refused():
+    with Cluster() as c:
+        start(c)
+        c.accept(transfers(A, 1, id="same", hold=True))
+        refused = c.run("transfers", "release", "121042882", "same", "--shard", A, status=2)
+        check("two routing numbers" in refused.stderr, refused.stderr)
+        same(c.ask("transfers", "show", "same", "--shard", A)["state"], "held", "the payment")
+
+
 def test_terminals_and_pipes():
     with Cluster() as c:
         start(c)
