@@ -222,6 +222,11 @@ def compare(line, then, now):
     if "json" in then:
         found.update({".".join(path) or "json": text
                       for path, text in differences(then["json"], now.get("json", ""), line.mode == "values")})
+    # A running cluster goes on writing, so the end of its log and of its events may lie further on a slow machine.
+    if "last" in found and not {"--data-dir", "--archive"} & set(line.text.split()):
+        last = now["json"].get("last")
+        if isinstance(last, int) and last > then["json"]["last"]:
+            del found["last"]
     for path in line.option("differs"):
         check(path in found, f"{line.text}: {path} does not differ; remove that option")
         del found[path]
