@@ -144,7 +144,7 @@ def test_oversized_json_is_refused():
         done = capped(*submit, saved(d, "empty.jsonl", repeated("{}\n", MILLION)), cpu_s=30)
         check(done.peak_mib < 100, f"rejected lines took {done.peak_mib:.0f} MiB")
         same(list(collections.deque(done.out, 2)),
-             [f"{d}/empty.jsonl:1: rejected: amount is missing (999999 more: lines 2, 3, 4, 5, 6, ...)\n",
+             [f"{d}/empty.jsonl:1: rejected: account is missing (999999 more: lines 2, 3, 4, 5, 6, ...)\n",
               "0 accepted, 0 folded, 1000000 rejected\n"], "the end of the answer")
         for count, words in ((20 * MILLION, "larger than 4 MiB"), (MILLION, "more than 12000 JSON values")):
             path = saved(d, "metadata.json", ['{"id":"big","metadata":[', *repeated("{},", count), "{}]}"])

@@ -149,6 +149,10 @@ static json_t *next_row(void *listing, enum cli_exit *status)
     if (!read_row(listing, &row, status)) {
         return NULL;
     }
+    if (((struct listing *)listing)->cli->args.output == OUTPUT_TEXT) {
+        row.result.more_errors =
+            SPAN_NONE; /* The table has no column for them: submit_reasons() prints them. */
+    }
     struct transfer_item item = {.line = row.line, .transfer = {.id = row.id, .routing_number = row.shard}};
     return submission_row(&item, &row.result);
 }
@@ -170,13 +174,14 @@ static void print_reasons(const char *path, json_t *reasons)
 {
     struct bytes out = BYTES_NONE;
     const char *words;
+    size_t size;
     json_t *lines;
-    json_object_foreach(reasons, words, lines)
+    json_object_keylen_foreach(reasons, words, size, lines)
     {
         json_int_t more = json_integer_value(json_array_get(lines, 0)) - 1;
         table_clean(span_str(path), &out);
-        bytes_printf(&out, ":%" JSON_INTEGER_FORMAT ": %s", json_integer_value(json_array_get(lines, 1)),
-                     words);
+        bytes_printf(&out, ":%" JSON_INTEGER_FORMAT ": ", json_integer_value(json_array_get(lines, 1)));
+        table_clean(span_of(words, size), &out);
         if (more > 0) {
             bytes_printf(&out, " (%" JSON_INTEGER_FORMAT " more: line%s", more, more == 1 ? "" : "s");
         }
@@ -191,26 +196,25 @@ static void print_reasons(const char *path, json_t *reasons)
     CHECK(json_object_clear(reasons) == 0);
 }
 
-static void add_reason(json_t *reasons, const char *label, struct span text, size_t line)
+/* Runs for each error of each line, so words is a buffer that is kept, and the text is cleaned only when it is printed. */
+static void add_reason(json_t *reasons, struct bytes *words, const char *label, struct span text, size_t line)
 {
-    struct bytes words = BYTES_NONE;
     if (text.n == 0) {
         return;
     }
-    bytes_printf(&words, "%s: ", label);
-    table_clean(text, &words);
-    bytes_append(&words, "", 1);
-    json_t *lines = json_object_get(reasons, (const char *)words.p);
+    bytes_set(words, span_str(label));
+    bytes_append(words, ": ", 2);
+    bytes_append_span(words, text);
+    json_t *lines = json_object_getn(reasons, (const char *)words->p, words->n);
     if (lines == NULL) {
         lines = json_pack("[i]", 0);
-        CHECK(json_object_set_new(reasons, (const char *)words.p, lines) == 0);
+        CHECK(json_object_setn_new_nocheck(reasons, (const char *)words->p, words->n, lines) == 0);
     }
     json_t *count = json_array_get(lines, 0);
     CHECK(json_integer_set(count, json_integer_value(count) + 1) == 0);
     if (json_array_size(lines) < 2 + LINES_SHOWN) {
         CHECK(json_array_append_new(lines, json_integer((json_int_t)line)) == 0);
     }
-    bytes_release(&words);
 }
 
 enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submit_report *report)
@@ -221,26 +225,28 @@ enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submi
     struct listing l = {.cli = c, .reports = &report, .count = 1};
     enum cli_exit status = CLI_DONE;
     struct row row;
+    struct bytes words = BYTES_NONE;
     json_t *reasons = json_object();
     while (read_row(&l, &row, &status)) {
         const struct result *r = &row.result;
         const char *label = r->held                         ? transfer_state_name(TRANSFER_HELD)
                             : r->state != SUBMIT_STATE_NONE ? submit_state_name(r->state)
                                                             : verdict_name(r->verdict);
-        add_reason(reasons, label, r->reason, row.line);
+        add_reason(reasons, &words, label, r->reason, row.line);
         struct span more = r->more_errors;
         enum transfer_field field;
         struct span message;
         while (rejection_next(&more, &field, &message)) {
-            add_reason(reasons, label, message, row.line);
+            add_reason(reasons, &words, label, message, row.line);
         }
-        add_reason(reasons, "note", r->note, row.line);
+        add_reason(reasons, &words, "note", r->note, row.line);
         if (json_object_size(reasons) >= SUBMIT_REASONS_MAX) {
             print_reasons(path, reasons);
         }
     }
     print_reasons(path, reasons);
     json_decref(reasons);
+    bytes_release(&words);
     bytes_release(&l.part);
     return status;
 }
