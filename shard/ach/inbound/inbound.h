@@ -100,7 +100,8 @@ bool ach_inbound_next(struct ach_inbound *r, struct span *data, bool is_last, st
 /* What a change asks for; empty or zero where it says nothing of that. */
 struct ach_correction {
     struct span account, rdfi, name, individual_id;
-    unsigned code; /* Transaction code. */
+    unsigned code;      /* Transaction code. */
+    bool is_unreadable; /* The data have no safe reading, and all else is empty. */
 };
 struct ach_correction ach_correct(struct span reason, struct span corrected);
 

@@ -173,7 +173,7 @@ void inbound_entry(struct ach_inbound *r, struct ach_item *out)
 /* --- What a change asks for ----------------------------------------------------------------------- */
 
 /* Places in the corrected data, 1-based; 0: the code does not correct that. */
-static const struct {
+static const struct correction_layout {
     char code[4];
     uint8_t account, rdfi, name, transaction_code, individual_id;
 } corrections[] = {
@@ -200,19 +200,69 @@ static struct span part(struct span s, unsigned at, size_t size)
     return span_of(s.p + at - 1, n);
 }
 
+static struct span trimmed(struct span s)
+{
+    while (s.n > 0 && s.p[0] == ' ') {
+        s = span_of(s.p + 1, s.n - 1);
+    }
+    return part(s, 1, s.n);
+}
+
+/* Return the transaction code of a checking, savings, ledger or loan account that the text is, or 0. */
+static unsigned transaction_code(struct span text)
+{
+    uint64_t n = 0;
+    bool is_number = text.n == 2 && check_digits(text.p, text.n, &n);
+    return is_number && n >= 21 && n <= 59 && n % 5 != 0 ? (unsigned)n : 0;
+}
+
+/* Banks pad these fields in many ways, so each is found by its shape: the routing number is the first nine digits, and the
+ * transaction code is the last two. Return false unless exactly one reading exists. */
+static bool read_numbers(const struct correction_layout *layout, struct span data, struct ach_correction *out)
+{
+    const size_t rdfi_size = ABA_TEXT_SIZE - 1;
+    struct span rest = trimmed(data);
+    struct aba rdfi;
+    if (layout->rdfi != 0) {
+        out->rdfi = part(rest, 1, rdfi_size);
+        if (out->rdfi.n != rdfi_size || aba_parse(out->rdfi, &rdfi, NULL) != SG_OK) {
+            return false;
+        }
+        rest = trimmed(span_of(rest.p + rdfi_size, rest.n - rdfi_size));
+    }
+    if (layout->transaction_code != 0) {
+        if (rest.n < 2) {
+            return false;
+        }
+        /* Without a blank before them, two last digits may be the account's own, unless they stand in the code's columns. */
+        bool is_apart = rest.n == 2 || rest.p[rest.n - 3] == ' ' ||
+                        rest.p + rest.n - 2 == data.p + layout->transaction_code - 1;
+        out->code = is_apart ? transaction_code(span_of(rest.p + rest.n - 2, 2)) : 0;
+        if (out->code == 0) {
+            return false;
+        }
+        rest = trimmed(span_of(rest.p, rest.n - 2));
+    }
+    out->account = layout->account != 0 ? rest : SPAN_NONE;
+    return layout->account == 0
+               ? rest.n == 0
+               : rest.n > 0 && rest.n <= ACCOUNT_SIZE_MAX && memchr(rest.p, ' ', rest.n) == NULL;
+}
+
 struct ach_correction ach_correct(struct span reason, struct span corrected)
 {
-    struct ach_correction out = {.code = 0};
     for (size_t i = 0; i < sizeof corrections / sizeof *corrections; i++) {
-        if (span_is(reason, corrections[i].code)) {
-            struct span code = part(corrected, corrections[i].transaction_code, 2);
-            uint64_t n = 0;
-            out.account = part(corrected, corrections[i].account, ACCOUNT_SIZE_MAX);
-            out.rdfi = part(corrected, corrections[i].rdfi, ABA_TEXT_SIZE - 1);
-            out.name = part(corrected, corrections[i].name, RECEIVER_NAME_SIZE_MAX);
-            out.individual_id = part(corrected, corrections[i].individual_id, RECEIVER_NAME_SIZE_MAX);
-            out.code = code.n == 2 && check_digits(code.p, code.n, &n) ? (unsigned)n : 0;
+        const struct correction_layout *layout = &corrections[i];
+        if (!span_is(reason, layout->code)) {
+            continue;
         }
+        struct ach_correction out = {.name = part(corrected, layout->name, RECEIVER_NAME_SIZE_MAX),
+                                     .individual_id =
+                                         part(corrected, layout->individual_id, RECEIVER_NAME_SIZE_MAX)};
+        bool has_numbers = layout->account + layout->rdfi + layout->transaction_code != 0;
+        return !has_numbers || read_numbers(layout, corrected, &out)
+                   ? out
+                   : (struct ach_correction){.is_unreadable = true};
     }
-    return out;
+    return (struct ach_correction){.code = 0};
 }

@@ -254,6 +254,45 @@ static void test_corrections(void **state)
     assert_int_equal(c.account.n, 0);
 }
 
+static void corrected_data_are_never_cut(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *reason, *data, *rdfi, *account;
+        unsigned code;
+    } readable[] = {
+        {"C03", "091000019 99887766", "091000019", "99887766", 0},
+        {"C03", "09100001999887766", "091000019", "99887766", 0},
+        {"C06", "99887766 37", "", "99887766", 37},
+        {"C07", "09100001999887766          37", "091000019", "99887766", 37},
+        {"C07", "091000019 99887766 37", "091000019", "99887766", 37},
+        {"C07", "0910000191234567890123456732", "091000019", "12345678901234567", 32},
+        {"C01", "   99887766", "", "99887766", 0},
+    };
+    static const char *const unreadable[][2] = {
+        {"C03", "091000018   99887766"},
+        {"C03", "091000019"},
+        {"C06", "9988776637"},
+        {"C06", "99887766 99"},
+        {"C01", "123456789012345678"},
+        {"C01", "99887766 37"},
+        {"C01", ""},
+        {"C02", "091000019 5"},
+    };
+    for (size_t i = 0; i < sizeof readable / sizeof readable[0]; i++) {
+        struct ach_correction c = ach_correct(span_str(readable[i].reason), span_str(readable[i].data));
+        assert_false(c.is_unreadable);
+        assert_true(span_is(c.rdfi, readable[i].rdfi));
+        assert_true(span_is(c.account, readable[i].account));
+        assert_int_equal(c.code, readable[i].code);
+    }
+    for (size_t i = 0; i < sizeof unreadable / sizeof unreadable[0]; i++) {
+        struct ach_correction c = ach_correct(span_str(unreadable[i][0]), span_str(unreadable[i][1]));
+        assert_true(c.is_unreadable);
+        assert_int_equal(c.account.n + c.rdfi.n + c.code, 0);
+    }
+}
+
 static void test_reasons(void **state)
 {
     (void)state;
@@ -268,8 +307,9 @@ static void test_reasons(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_items),       cmocka_unit_test(test_line_ends), cmocka_unit_test(test_fields),
-        cmocka_unit_test(test_corrections), cmocka_unit_test(test_reasons),
+        cmocka_unit_test(test_items),   cmocka_unit_test(test_line_ends),
+        cmocka_unit_test(test_fields),  cmocka_unit_test(test_corrections),
+        cmocka_unit_test(test_reasons), cmocka_unit_test(corrected_data_are_never_cut),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
