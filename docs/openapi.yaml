@@ -117,9 +117,9 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612270510C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
+            example: "101 123000000 1230000002612270604C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
               \                 1234567890PPDSALARY          261228   1123000000000001\n6220910000197000018          0000000118T0000018      \
-              \ GOLDIE LOCKS            0123000000000016\n"
+              \ GOLDIE LOCKS            0123000000000015\n"
       responses:
         '200':
           description: An idempotent replay, or a dry run.
@@ -134,7 +134,7 @@ paths:
               example:
                 v: 1
                 routing_number: '123000000'
-                id: ach-123000000-2612270510C
+                id: ach-123000000-2612270604C
                 outcome: accepted
                 entries: 1
                 debit_cents: 0
@@ -171,6 +171,13 @@ paths:
         required: false
         description: Only payments in this state, such as pending, held, in_file or returned.
         schema: {$ref: '#/components/schemas/PaymentState'}
+      - name: status
+        in: query
+        required: false
+        description: Only payments with this status, such as rejected, unknown or settled.
+        schema:
+          type: string
+          enum: [scheduled, held, sending, cancelled, rejected, unknown, pended, sent, settled, returned, disputed, reversed]
       - name: from
         in: query
         required: false
@@ -203,9 +210,10 @@ paths:
                 - id: T0000001
                   routing_number: '123000000'
                   state: returned
+                  status: returned
                   seq: 1
                   index: 8
-                  accepted_at: '2026-12-27T05:10:29.097Z'
+                  accepted_at: '2026-12-27T06:04:20.884Z'
                   originator: acme
                   sec: PPD
                   entry_description: SALARY
@@ -263,9 +271,11 @@ paths:
                 id: T0000001
                 routing_number: '123000000'
                 state: in_file
+                status: sent
+                returnable_until: '2026-12-30'
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T05:10:29.097Z'
+                accepted_at: '2026-12-27T06:04:20.884Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -355,9 +365,10 @@ paths:
                 id: T0000001
                 routing_number: '123000000'
                 state: returned
+                status: returned
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T05:10:29.097Z'
+                accepted_at: '2026-12-27T06:04:20.884Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -382,9 +393,9 @@ paths:
                 batch: 1
                 trace_number: '123000000000001'
                 attempts: 1
-                uploaded_at: '2026-12-27T05:10:31.055Z'
+                uploaded_at: '2026-12-27T06:04:22.206Z'
                 steps:
-                - {what: accepted, time: '2026-12-27T05:10:29.097Z', index: 8, text: durable on a quorum and applied}
+                - {what: accepted, time: '2026-12-27T06:04:20.884Z', index: 8, text: durable on a quorum and applied}
         default: {$ref: '#/components/responses/Problem'}
   /v1/find/{aba}:
     get:
@@ -447,9 +458,9 @@ paths:
               example:
                 v: 1
                 transfers:
-                - {id: T0000017, routing_number: '123000000', state: cancelled, seq: 11, index: 34, accepted_at: '2026-12-27T05:10:30.625Z', originator: acme,
-                  sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '******', amount: 117,
-                  name: Goldie Locks, individual_id: T0000017, cancelled_index: 35}
+                - {id: T0000017, routing_number: '123000000', state: cancelled, status: cancelled, seq: 11, index: 34, accepted_at: '2026-12-27T06:04:21.921Z',
+                  originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '******',
+                  amount: 117, name: Goldie Locks, individual_id: T0000017, cancelled_index: 35}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -489,7 +500,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 19, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 18, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/release:
     post:
@@ -601,9 +612,9 @@ paths:
                 since: null
                 adds_up: true
                 pending_before: {entries: 0, debit_cents: 0, credit_cents: 0}
-                accepted: {entries: 25, debit_cents: 12883, credit_cents: 14598}
+                accepted: {entries: 24, debit_cents: 12776, credit_cents: 14598}
                 cancelled: {entries: 3, debit_cents: 0, credit_cents: 350}
-                in_files: {entries: 20, debit_cents: 12883, credit_cents: 1731}
+                in_files: {entries: 19, debit_cents: 12776, credit_cents: 1731}
                 pending: {entries: 3, debit_cents: 0, credit_cents: 12635}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12515}
                 quarantined: {entries: 1, debit_cents: 0, credit_cents: 12399}
@@ -678,8 +689,8 @@ paths:
               example:
                 v: 1
                 windows:
-                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T05:10:40.602Z', manual: true, late: false,
-                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 119, index: 176, upload_by: null}
+                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T06:04:34.219Z', manual: true, late: false,
+                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 119, index: 180, upload_by: null}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -745,7 +756,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 183, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 188, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/release:
     post:
@@ -776,7 +787,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 190, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 195, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -874,13 +885,13 @@ paths:
                 id: 3
                 name: ACH-123000000-20261227-M3-C.ach
                 window: 2026-12-27 M3
-                state: claimed
+                state: sealed
                 entries: 1
                 batches: 1
                 debit_cents: 0
                 credit_cents: 118
-                sha256: 76fd1b6c47713264d4721db94c91df17395bacaf2fbed0875ec361adb5f2c154
-                attempts: 2
+                sha256: 910cd4ce4b5d28e0fb951e73d70cfec2094ea254bd5cf8a8ed7f1ecd0428f8a1
+                attempts: 1
                 built_by: n1
                 uploaded_at: null
                 upload_by: null
@@ -890,7 +901,7 @@ paths:
                 v: 1
                 modifier: C
                 creation_date: '2026-12-27'
-                creation_time: 05:10
+                creation_time: 06:04
                 size_bytes: 950
                 encrypted_bytes: null
                 encrypted_sha256: null
@@ -898,12 +909,12 @@ paths:
                 lines: 5
                 entry_hash: 9100001
                 offsets: 0
-                trace_start: 16
+                trace_start: 15
                 settings_version: 7
-                sealed_at: '2026-12-27T05:10:35.198Z'
-                sealed_index: 111
+                sealed_at: '2026-12-27T06:04:26.928Z'
+                sealed_index: 112
                 events_from: 59
-                attempt: 122
+                attempt: 115
                 claimed_by: n1
                 term: 2
                 cancel_wanted: false
@@ -961,7 +972,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 187, file: 5, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 192, file: 5, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1006,9 +1017,9 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612270510C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
+              example: "101 123000000 1230000002612270604C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
                 \                   1234567890PPDSALARY          261228   1123000000000001\n6220910000197000018          0000000118T0000018  \
-                \     GOLDIE LOCKS            0123000000000016\n"
+                \     GOLDIE LOCKS            0123000000000015\n"
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/verify:
     get:
@@ -1047,10 +1058,10 @@ paths:
                 batches: 2
                 debit_cents: 103
                 credit_cents: 536
-                sha256: 3fcc4e24e0957aaee2abd03a1e44e4e995f307447b6a15e6cab6005aa491b296
+                sha256: ea2fbbc7253d142a31364de32f1f2ed0d596aac3e1faa4cf676a2f9c24f30ede
                 attempts: 1
                 built_by: n1
-                uploaded_at: '2026-12-27T05:10:31.055Z'
+                uploaded_at: '2026-12-27T06:04:22.206Z'
                 upload_by: null
                 overdue: false
                 confirmation: null
@@ -1142,7 +1153,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 181, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 186, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/release:
     post:
@@ -1177,7 +1188,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 185, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 190, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1222,7 +1233,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 129, file: 3, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 132, file: 3, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1263,7 +1274,54 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 170, file: 4, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 174, file: 4, window: '', text: ''}
+        '202':
+          description: 'Four eyes apply: a second person must approve it first.'
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Proposed'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/files/{aba}/{file}/answer:
+    post:
+      operationId: postFilesAbaFileAnswer
+      tags: [files]
+      summary: Record that the bank accepted or rejected a file, when it says so by phone or mail
+      description: Needs the role `release`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      - name: file
+        in: path
+        required: true
+        description: Name or number of the file.
+        schema: {type: string}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [as, reason]
+              properties:
+                as:
+                  type: string
+                  enum: [accepted, rejected]
+                  description: What the bank said.
+                entries: {type: string, description: 'Only these payments, by ID or trace number.'}
+                amount: {type: string, description: The file's debits plus credits in dollars; needed for a late rejection.}
+                reason: {type: string, description: 'Who at the bank said it, and when.'}
+            example: {as: rejected, reason: asked for by treasury}
+      responses:
+        '200':
+          description: A change to a shard that is committed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Done'}
+              example: {v: 1, outcome: done, index: 123, file: 3, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1304,7 +1362,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 121, file: 3, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 125, file: 3, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1345,7 +1403,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 132, file: 3, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 137, file: 3, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1388,13 +1446,13 @@ paths:
                 v: 1
                 routing_number: '123000000'
                 file: 1
-                accepted: 5
+                accepted: 4
                 folded: 0
-                rejected: 1
+                rejected: 2
                 without_money: 1
                 requeued: 0
                 refused:
-                - {id: T0000001, reason: 'reverses: this came back from its bank: there is nothing to take back (''shardgate transfers show'')'}
+                - {id: T0000001, reason: 'reverses: its status is returned: the receiving bank returned it'}
                 entries: 7
                 next: 7
                 more: false
@@ -1436,7 +1494,7 @@ paths:
                 v: 1
                 returns:
                 - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: 'the return is dishonored: it came too late', side: debit,
-                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T05:10:31.957Z', inbound: 2, line: 3, trace_number: '121042880000042',
+                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T06:04:22.759Z', inbound: 2, line: 3, trace_number: '121042880000042',
                   original_trace_number: '121042880000007', fault: unknown_trace, why: no payment of this routing number has its trace number,
                   advice: 'if our bank''s return was right, insist within two banking days (''returns contest''); else book it by hand'}
                 next: 0
@@ -1476,7 +1534,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Item'}
               example: {item: 1, kind: return, state: matched, transfer: T0000001, code: R03, reason: 'no account, or not this receiver''s', side: credit,
-                amount: 101, settled: '2026-12-27', time: '2026-12-27T05:10:31.617Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
+                amount: 101, settled: '2026-12-27', time: '2026-12-27T06:04:22.571Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
                 v: 1, inbound_name: RET1.ach, records: read, account: '******', name: GOLDIE LOCKS, individual_id: T0000001, rdfi: 091000019,
                 account_type: checking, information: ''}
         default: {$ref: '#/components/responses/Problem'}
@@ -1624,7 +1682,7 @@ paths:
                 v: 1
                 changes:
                 - {item: 3, kind: change, state: matched, transfer: T0000006, code: C01, reason: the account number is another one, side: credit,
-                  amount: 0, settled: '2026-12-27', time: '2026-12-27T05:10:31.617Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
+                  amount: 0, settled: '2026-12-27', time: '2026-12-27T06:04:22.571Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -1665,7 +1723,7 @@ paths:
                 v: 1
                 exceptions:
                 - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: 'the return is dishonored: it came too late', side: debit,
-                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T05:10:31.957Z', inbound: 2, line: 3, trace_number: '121042880000042',
+                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T06:04:22.759Z', inbound: 2, line: 3, trace_number: '121042880000042',
                   original_trace_number: '121042880000007', fault: unknown_trace, why: no payment of this routing number has its trace number,
                   advice: 'if our bank''s return was right, insist within two banking days (''returns contest''); else book it by hand'}
                 next: 0
@@ -1790,8 +1848,8 @@ paths:
               example:
                 v: 1
                 inbound:
-                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 3fcc4e24e0957aaee2abd03a1e44e4e995f307447b6a15e6cab6005aa491b296,
-                  changed_at: null, begun_at: '2026-12-27T05:10:32.394Z', ended_at: '2026-12-27T05:10:32.464Z', removed_at: null, lines: 20, items: 7,
+                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: ea2fbbc7253d142a31364de32f1f2ed0d596aac3e1faa4cf676a2f9c24f30ede,
+                  changed_at: null, begun_at: '2026-12-27T06:04:23.051Z', ended_at: '2026-12-27T06:04:23.108Z', removed_at: null, lines: 20, items: 7,
                   odd: 0, same_as: null, by: user/admin, reason: ''}
                 next: 1
                 more: false
@@ -1817,7 +1875,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612270510A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
+            example: "101 123000000 1230000002612270604A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
               \                 1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001      \
               \ GOLDIE LOCKS            1091000017700001\n"
       responses:
@@ -1826,8 +1884,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: stored, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 7a9f84af920feb7431807267b359d95d134fc16ac7767119703a0088c0f6d9ff,
-                changed_at: null, begun_at: '2026-12-27T05:10:31.573Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
+              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: a9bfa587e5304d23a75e0d7340270416968e3747c8454c6f518b4b168fa49b09,
+                changed_at: null, begun_at: '2026-12-27T06:04:22.513Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
                 by: user/admin, reason: '', v: 1}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
@@ -1863,8 +1921,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 7a9f84af920feb7431807267b359d95d134fc16ac7767119703a0088c0f6d9ff,
-                changed_at: null, begun_at: '2026-12-27T05:10:31.573Z', ended_at: '2026-12-27T05:10:31.617Z', removed_at: null, lines: 20, items: 3,
+              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: a9bfa587e5304d23a75e0d7340270416968e3747c8454c6f518b4b168fa49b09,
+                changed_at: null, begun_at: '2026-12-27T06:04:22.513Z', ended_at: '2026-12-27T06:04:22.571Z', removed_at: null, lines: 20, items: 3,
                 odd: 1, same_as: null, by: user/admin, reason: '', v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/inbound/{aba}/{file}/bytes:
@@ -1900,7 +1958,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612270510A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
+              example: "101 123000000 1230000002612270604A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
                 \                   1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001  \
                 \     GOLDIE LOCKS            1091000017700001\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -1983,15 +2041,15 @@ paths:
                 answered_by: n1
                 health: degraded
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:15764', client: 'tcp://127.0.0.1:15173', version: 0.3.0,
-                  started: '2026-12-27T05:10:25.713Z', age_ms: 0, identity: cfa027854b84d929ab4af25c55198c16, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 90a6c731f051, catalog_version: 7,
-                  catalog: b4a7f5d8a1dc, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:32612', client: 'tcp://127.0.0.1:31222', version: 0.3.0,
+                  started: '2026-12-27T06:04:17.429Z', age_ms: 0, identity: 9d43d0887fb8398001b2d397c49466f1, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 56f9b3b0793f, catalog_version: 7,
+                  catalog: 8a899cb4ebb7, differs: ''}
                 shards: {total: 2, without_leader: 0}
                 uploads: {files: 0, sent_bytes: 0, size_bytes: 0}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12515}
                 attention:
-                - {kind: pace, subject: n1, text: 'a loop turn of lane 0 used 52 ms of CPU within the last two minutes, and all shards of the
+                - {kind: pace, subject: n1, text: 'a loop turn of lane 0 used 121 ms of CPU within the last two minutes, and all shards of the
                     lane waited: ''shardgate nodes show n1'' has the figures', count: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/doctor:
@@ -2051,14 +2109,14 @@ paths:
                 events:
                 - cursor: 1
                   index: 3
-                  time: '2026-12-27T05:10:27.870Z'
+                  time: '2026-12-27T06:04:19.755Z'
                   kind: level.changed
                   subject: '123000000'
                   text: level 3
                   fields: {}
-                next: 96
+                next: 97
                 more: false
-                last: 96
+                last: 97
         default: {$ref: '#/components/responses/Problem'}
   /v1/events:
     get:
@@ -2092,7 +2150,7 @@ paths:
 
                 event: transfer.returned
 
-                data: {"cursor":29,"index":57,"time":"2026-12-27T05:10:31.617Z","kind":"transfer.returned","subject":"T0000001","text":"it came
+                data: {"cursor":29,"index":57,"time":"2026-12-27T06:04:22.571Z","kind":"transfer.returned","subject":"T0000001","text":"it came
                 back: no account, or not this receiver''s (R03), a credit of 1.01, settled on 2026-12-27; item 1","fields":{"code":"R03","reason":"no
                 account, or not this receiver''s","side":"credit","amount":101,"settled":"2026-12-27","item":1,"inbound":1},"transfer_id":"T0000001","trace_number":"123000000000001","routing_number":"123000000"}
 
@@ -2197,7 +2255,7 @@ paths:
 
                 # TYPE shardgate_build_info gauge
 
-                shardgate_build_info{version="0.3.0",build="90a6c731f051",level="3"} 1
+                shardgate_build_info{version="0.3.0",build="56f9b3b0793f",level="3"} 1
 
                 '
         default: {$ref: '#/components/responses/Problem'}
@@ -2238,7 +2296,7 @@ paths:
                 v: 1
                 answered_by: n1
                 shards:
-                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 199, applied_index: 199, pending_entries: 3, pending_debit_cents: 0,
+                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 204, applied_index: 204, pending_entries: 3, pending_debit_cents: 0,
                   pending_credit_cents: 12635, held_entries: 2, state: ok, why: '', next_close: null}
                 elsewhere: ['123000013']
                 next: 123000000
@@ -2272,22 +2330,22 @@ paths:
                 routing_number: '123000000'
                 leader: n1
                 term: 2
-                commit_index: 184
+                commit_index: 189
                 replicas:
-                - {node: n1, role: leader, match_index: 184, lag: 0, state: ok}
+                - {node: n1, role: leader, match_index: 189, lag: 0, state: ok}
                 next_window: null
                 uploads:
-                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T06:10:40.238Z', sent_bytes: 1900, size_bytes: 1900}
-                applied_index: 184
+                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T07:04:33.328Z', sent_bytes: 1900, size_bytes: 1900}
+                applied_index: 189
                 pending: {entries: 2, debit_cents: 0, credit_cents: 12515}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12515}
                 totals:
-                  accepted: {entries: 24, debit_cents: 12883, credit_cents: 14478}
-                  in_files: {entries: 19, debit_cents: 12883, credit_cents: 1613}
+                  accepted: {entries: 23, debit_cents: 12776, credit_cents: 14478}
+                  in_files: {entries: 18, debit_cents: 12776, credit_cents: 1613}
                   cancelled: {entries: 3, debit_cents: 0, credit_cents: 350}
                 overdue: []
                 holds:
-                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T05:10:40.289Z', until: '2026-12-27T09:10:40.289Z'}
+                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T06:04:33.351Z', until: '2026-12-27T10:04:33.351Z'}
                 endpoint_class: full
                 endpoint_class_since: null
                 endpoint_class_why: ''
@@ -2295,7 +2353,7 @@ paths:
                 settings_version: 7
                 level: 3
                 retention_days: 2557
-                kept_since: '2026-12-27T05:10:30.929Z'
+                kept_since: '2026-12-27T06:04:22.097Z'
                 removed_files: 0
         default: {$ref: '#/components/responses/Problem'}
     post:
@@ -2427,7 +2485,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 172, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 176, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/shards/{aba}/release:
     post:
@@ -2458,7 +2516,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 192, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 200, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2879,7 +2937,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ReplicaRebuild'}
-              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 126}
+              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 29}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations:
     get:
@@ -2896,7 +2954,7 @@ paths:
               example:
                 v: 1
                 operations:
-                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T05:11:11.940Z',
+                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T06:05:09.762Z',
                   ended: null, groups: 2, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: 0 of 2 groups are ready
                     to take it in, by: user/admin, reason: asked for by treasury}
         default: {$ref: '#/components/responses/Problem'}
@@ -2918,9 +2976,9 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Operation'}
-              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T05:11:07.156Z',
-                ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: nothing has been heard of
-                  the shard's leader yet, by: user/admin, reason: asked for by treasury, v: 1}
+              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T06:05:03.756Z',
+                ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: n4 is added to the group,
+                by: user/admin, reason: asked for by treasury, v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations/{operation}/cancel:
     post:
@@ -3047,11 +3105,12 @@ paths:
                 v: 1
                 cluster: test
                 answered_by: n1
+                sees_all: true
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:15764', client: 'tcp://127.0.0.1:15173', version: 0.3.0,
-                  started: '2026-12-27T05:10:25.713Z', age_ms: 0, identity: cfa027854b84d929ab4af25c55198c16, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 90a6c731f051, catalog_version: 7,
-                  catalog: b4a7f5d8a1dc, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:32612', client: 'tcp://127.0.0.1:31222', version: 0.3.0,
+                  started: '2026-12-27T06:04:17.429Z', age_ms: 0, identity: 9d43d0887fb8398001b2d397c49466f1, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 56f9b3b0793f, catalog_version: 7,
+                  catalog: 8a899cb4ebb7, differs: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node:
     get:
@@ -3071,12 +3130,12 @@ paths:
                 leaders: 1
                 replicas: 1
                 stopped: 0
-                peer: tcp://127.0.0.1:15764
-                client: tcp://127.0.0.1:15173
+                peer: tcp://127.0.0.1:32612
+                client: tcp://127.0.0.1:31222
                 version: 0.3.0
-                started: '2026-12-27T05:10:25.713Z'
+                started: '2026-12-27T06:04:17.429Z'
                 age_ms: 0
-                identity: cfa027854b84d929ab4af25c55198c16
+                identity: 9d43d0887fb8398001b2d397c49466f1
                 drained: false
                 id: 1
                 zone: ''
@@ -3086,19 +3145,19 @@ paths:
                 behind_ms: null
                 level_min: 1
                 level_max: 3
-                build: 90a6c731f051
+                build: 56f9b3b0793f
                 catalog_version: 7
-                catalog: b4a7f5d8a1dc
+                catalog: 8a899cb4ebb7
                 differs: ''
                 v: 1
                 cluster: test
                 lanes: 1
                 own_lanes: []
                 pace:
-                - {lane: 0, what: loop turn, since: start, count: 4384, p50_us: 47, p99_us: 98303, max_us: 249269, cpu_p99_us: 40959, cpu_max_us: 52228}
+                - {lane: 0, what: loop turn, since: start, count: 4321, p50_us: 53, p99_us: 106495, max_us: 279375, cpu_p99_us: 43007, cpu_max_us: 121736}
                 journals:
-                - {lane: 0, records: 363, bytes: 1441792, flushes: 352, waiting: 0, size_bytes: 4194304}
-                clock_ahead_ms: 14
+                - {lane: 0, records: 366, bytes: 1437696, flushes: 351, waiting: 0, size_bytes: 4194304}
+                clock_ahead_ms: 4
                 disks:
                 - {lane: 0, free_bytes: 68719153152}
         default: {$ref: '#/components/responses/Problem'}
@@ -3118,7 +3177,7 @@ paths:
                 v: 1
                 cluster: test
                 node: n1
-                lines: ['2026-12-27T05:10:25.716Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
+                lines: ['2026-12-27T06:04:17.445Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
         default: {$ref: '#/components/responses/Problem'}
   /v1/nodes/{node}:
     post:
@@ -3199,7 +3258,7 @@ paths:
                 v: 1
                 applied: false
                 version: 38
-                changes: ['~ node n4, at uv://127.0.0.1:10721, for clients at tcp://127.0.0.1:17517']
+                changes: ['~ node n4, at uv://127.0.0.1:39279, for clients at tcp://127.0.0.1:34715']
                 warnings: []
                 shards: []
                 operation: op-38
@@ -3242,7 +3301,7 @@ paths:
                 v: 1
                 applied: false
                 version: 41
-                changes: ['~ node n4, at uv://127.0.0.1:10721, for clients at tcp://127.0.0.1:17517']
+                changes: ['~ node n4, at uv://127.0.0.1:39279, for clients at tcp://127.0.0.1:34715']
                 warnings: []
                 shards: []
                 operation: op-41
@@ -3400,7 +3459,7 @@ paths:
                 finalized_by_itself: null
                 waits_for: ''
                 nodes:
-                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T05:10:25.713Z', files_missing: 0, shards: ''}
+                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T06:04:17.429Z', files_missing: 0, shards: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/upgrade/finalize:
     post:
@@ -3541,7 +3600,7 @@ paths:
               example:
                 v: 1
                 versions:
-                - {version: 8, time: '2026-12-27T05:10:57.395Z', by: user/admin, objects: 1, changed: calendar weekdays}
+                - {version: 8, time: '2026-12-27T06:04:51.933Z', by: user/admin, objects: 1, changed: calendar weekdays}
         default: {$ref: '#/components/responses/Problem'}
   /v1/config/versions/{version}:
     get:
@@ -3668,8 +3727,8 @@ paths:
                 answered_by: n1
                 endpoints:
                 - {name: bank-123000000, kind: directory, shards: 1, drop_dir: bank/123000000/inbox, staging_dir: bank/123000000/staging, node: n1,
-                  class: full, class_since: '2026-12-27T05:10:27.910Z', why: '', reachable: true, reachable_since: '2026-12-27T05:10:27.899Z',
-                  probed_at: '2026-12-27T05:10:40.269Z', free_bytes: 74006630400, key: null, key_until: null, requests: 218, p50_us: 16383, p99_us: 147455,
+                  class: full, class_since: '2026-12-27T06:04:19.825Z', why: '', reachable: true, reachable_since: '2026-12-27T06:04:19.814Z',
+                  probed_at: '2026-12-27T06:04:33.333Z', free_bytes: 73426829312, key: null, key_until: null, requests: 228, p50_us: 22527, p99_us: 139263,
                   trial: null, last_failure_at: null, last_failure: ''}
                 next: 2
                 more: false
@@ -3700,11 +3759,11 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T05:10:27.910Z', why: '', reachable: false, reachable_since: '2026-12-27T05:10:53.977Z',
-                  probed_at: '2026-12-27T05:10:53.944Z', free_bytes: 74006028288, key: null, key_until: null, requests: 220, p50_us: 16383, p99_us: 147455,
-                  trial: null, last_failure_at: '2026-12-27T05:10:53.977Z', last_failure: 'a directory has no keys: this is for endpoints at servers'}
+                - {node: n1, class: full, class_since: '2026-12-27T06:04:19.825Z', why: '', reachable: true, reachable_since: '2026-12-27T06:04:47.955Z',
+                  probed_at: '2026-12-27T06:04:47.733Z', free_bytes: 73339506688, key: null, key_until: null, requests: 245, p50_us: 22527, p99_us: 139263,
+                  trial: null, last_failure_at: '2026-12-27T06:04:47.950Z', last_failure: 'a directory has no keys: this is for endpoints at servers'}
                 failures:
-                - {node: n1, time: '2026-12-27T05:10:53.977Z', request: keys, text: 'a directory has no keys: this is for endpoints at servers'}
+                - {node: n1, time: '2026-12-27T06:04:47.950Z', request: keys, text: 'a directory has no keys: this is for endpoints at servers'}
         default: {$ref: '#/components/responses/Problem'}
   /v1/endpoints/{endpoint}/probe:
     post:
@@ -3740,8 +3799,8 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T05:10:27.910Z', why: '', reachable: true, reachable_since: '2026-12-27T05:10:27.899Z',
-                  probed_at: '2026-12-27T05:10:53.944Z', free_bytes: 74006028288, key: null, key_until: null, requests: 219, p50_us: 16383, p99_us: 147455,
+                - {node: n1, class: full, class_since: '2026-12-27T06:04:19.825Z', why: '', reachable: true, reachable_since: '2026-12-27T06:04:19.814Z',
+                  probed_at: '2026-12-27T06:04:47.733Z', free_bytes: 73339506688, key: null, key_until: null, requests: 241, p50_us: 22527, p99_us: 139263,
                   trial: null, last_failure_at: null, last_failure: ''}
                 failures: []
         default: {$ref: '#/components/responses/Problem'}
@@ -3806,12 +3865,12 @@ paths:
                 webhooks:
                 - name: erp
                   state: level
-                  cursor: 96
+                  cursor: 97
                   behind: 0
-                  taken: 92
-                  taken_at: '2026-12-27T05:10:44.889Z'
+                  taken: 93
+                  taken_at: '2026-12-27T06:04:36.057Z'
                   failing_since: null
-                  url: http://127.0.0.1:40001/events
+                  url: http://127.0.0.1:46595/events
                   kinds: []
                   form: events
                   why: ''
@@ -3847,14 +3906,14 @@ paths:
                 from: {type: integer, format: int64, minimum: 0, description: 'Resend every event after this cursor (default: the events that
                     were given up).'}
                 reason: {type: string, description: Why they are sent again; recorded in the shard's events.}
-            example: {reason: asked for by treasury, from: 96}
+            example: {reason: asked for by treasury, from: 97}
       responses:
         '200':
           description: A change to a shard that is committed.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 200, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 205, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/users:
     get:
@@ -3901,7 +3960,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: fef4d7363a40, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: 59cc6a053b23, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postUsersName
@@ -4069,7 +4128,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: 5ae196cac559, owner: service/payroll, expires: '2027-03-27', expired: false}
+                - {id: 1d215cf0ca63, owner: service/payroll, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postServicesName
@@ -4207,7 +4266,7 @@ paths:
               example:
                 v: 1
                 tokens:
-                - {id: fef4d7363a40, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: 59cc6a053b23, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
   /v1/tokens/{token}:
     delete:
@@ -4231,7 +4290,7 @@ paths:
                 v: 1
                 applied: true
                 version: 15
-                changes: ['- token fef4d7363a40']
+                changes: ['- token 59cc6a053b23']
                 warnings: []
                 shards: []
         '202':
@@ -4255,12 +4314,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 533f2b58
+                - id: 9e5a20cb
                   verb: users add
-                  state: rejected
+                  state: approved
                   by: user/admin
-                  made: '2026-12-27T05:11:03.886Z'
-                  expires: '2026-12-28T05:11:03.886Z'
+                  made: '2026-12-27T06:05:01.446Z'
+                  expires: '2026-12-28T06:05:01.446Z'
                   decided_by: user/bob
                   role: admin
                   changes: [+ user user/carol]
@@ -4286,12 +4345,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 123000000-212
+                - id: 123000000-217
                   verb: transfers release
                   state: rejected
                   by: user/admin
-                  made: '2026-12-27T05:11:03.623Z'
-                  expires: '2026-12-28T05:11:03.623Z'
+                  made: '2026-12-27T06:05:00.175Z'
+                  expires: '2026-12-28T06:05:00.175Z'
                   decided_by: user/bob
                   role: release
                   changes: ['transfer T0000021: asked for by treasury']
@@ -4315,12 +4374,12 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Proposal'}
               example:
-                id: 123000000-212
+                id: 123000000-217
                 verb: transfers release
                 state: open
                 by: user/admin
-                made: '2026-12-27T05:11:03.623Z'
-                expires: '2026-12-28T05:11:03.623Z'
+                made: '2026-12-27T06:05:00.175Z'
+                expires: '2026-12-28T06:05:00.175Z'
                 decided_by: ''
                 role: release
                 changes: ['transfer T0000021: asked for by treasury']
@@ -4352,7 +4411,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 219, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 224, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}/reject:
     post:
@@ -4380,7 +4439,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 215, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 220, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/audit:
     get:
@@ -4428,7 +4487,7 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 170, time: '2026-12-27T05:10:48.274Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
+                - {number: 168, time: '2026-12-27T06:04:40.444Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
                   routing_number: '123000000', subject: id=T0000020, reason: '', arguments: 19df161749c8cd504946a31c0b415dcec95184db53e140ef6efc2ac331e42ebe,
                   outcome: done, text: ''}
                 next: 1
@@ -4465,10 +4524,10 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 1, time: '2026-12-27T05:10:26.277Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
-                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: afb31c3bcc6e4432, sequence: 1,
-                  act: 0, chain: a4e0f5330525001d0c1f16e26ac8b1aca781a5beff2c25e7f80f87c6333b8559, record: 080110afe7f2d8c3d99ba232180122026e3128e5fda0afab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
-                next: 171
+                - {number: 1, time: '2026-12-27T06:04:17.896Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
+                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: 1b0006c2f94ce568, sequence: 1,
+                  act: 0, chain: 5efb4583a1af0ab4689d65bc39b4e6e54608212912824357097aabc7d0b0f99b, record: 0801109b8098909c9fd3f268180122026e3128e89ce6b0ab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
+                next: 169
                 more: false
         default: {$ref: '#/components/responses/Problem'}
   /v1/keys:
@@ -4487,7 +4546,7 @@ paths:
                 v: 1
                 answered_by: n1
                 keys:
-                - {key: 1, state: retired, created: '2026-12-27T05:10:26.347Z', retired: '2026-12-27T05:11:00.263Z'}
+                - {key: 1, state: retired, created: '2026-12-27T06:04:18.230Z', retired: '2026-12-27T06:04:54.918Z'}
                 nodes:
                 - {node: n1, has: the key in use, done: true, left: 0}
         default: {$ref: '#/components/responses/Problem'}
@@ -4584,7 +4643,7 @@ paths:
               example:
                 v: 1
                 checked:
-                - {routing_number: '123000000', what: entries of the log, count: 198, ok: true, text: ''}
+                - {routing_number: '123000000', what: entries of the log, count: 203, ok: true, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/hash/{aba}:
     get:
@@ -4604,7 +4663,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Hash'}
-              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 198, applied_term: 2, digest: 272675573290a012b01cb662bfda5d40144831a9ef033909931fd3145b62e788}
+              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 203, applied_term: 2, digest: 0a8b339a8b00296ffc807334a467d5559de0ad6b13a8c54a503d6da4e0d933ee}
         default: {$ref: '#/components/responses/Problem'}
   /v1/log/{aba}:
     get:
@@ -4642,10 +4701,10 @@ paths:
               example:
                 v: 1
                 first: 1
-                last: 198
+                last: 203
                 entries:
                 - {index: 1, term: 1, type: change, bytes: 48}
-                next: 199
+                next: 204
                 more: false
         default: {$ref: '#/components/responses/Problem'}
   /v1:
@@ -4702,7 +4761,7 @@ webhooks:
               events:
               - cursor: 29
                 index: 57
-                time: '2026-12-27T05:10:31.617Z'
+                time: '2026-12-27T06:04:22.571Z'
                 kind: transfer.returned
                 subject: T0000001
                 text: 'it came back: no account, or not this receiver''s (R03), a credit of 1.01, settled on 2026-12-27; item 1'
@@ -4746,9 +4805,9 @@ webhooks:
               type: screening
               routing_number: '123000013'
               transfers:
-              - {id: T0000012, routing_number: '123000013', state: held, seq: 1, index: 8, accepted_at: '2026-12-27T05:10:29.669Z', originator: acme,
-                sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '7000012', amount: 112, name: Goldie
-                  Locks, individual_id: T0000012, held_index: 8, held_why: it is being screened}
+              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T06:04:21.226Z',
+                originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '7000012',
+                amount: 112, name: Goldie Locks, individual_id: T0000012, held_index: 8, held_why: it is being screened}
       responses:
         2XX:
           description: The receiver has taken the request. After any other answer it is sent again.
@@ -4813,7 +4872,7 @@ webhooks:
                     batchControl: {id: '', serviceClassCode: 200, entryAddendaCount: 2, entryHash: 12300000, totalDebit: 0, totalCredit: 101,
                       companyIdentification: '1234567890', ODFIIdentification: 09100001, batchNumber: 1}
                   IATBatches: null
-                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '0510',
+                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '0604',
                     fileIDModifier: A, immediateDestinationName: FABLE BANK, immediateOriginName: ACME ANVILS, referenceCode: ''}
                   fileControl: {id: '', batchCount: 4, blockCount: 2, entryAddendaCount: 8, entryHash: 49200000, totalDebit: 0, totalCredit: 102}
                 returns:
@@ -5364,6 +5423,10 @@ components:
       description: The state of a payment. `changed` means that it was paid and got a notification of change (NOC).
       type: string
       enum: [pending, in_file, cancelled, held, quarantined, returned, prenote_failed, changed, reconciled]
+    PaymentStatus:
+      description: Whether a payment's money has moved. See reference/statuses.md.
+      type: string
+      enum: [scheduled, held, sending, cancelled, rejected, unknown, pended, sent, settled, returned, disputed, reversed]
     ItemSummary:
       description: A return or NOC of a payment. Only `item` remains after its retention.
       type: object
@@ -5386,7 +5449,8 @@ components:
     PaymentRow:
       description: An accepted payment. The account number is masked unless the request says `reveal`.
       type: object
-      required: [id, routing_number, originator, sec, entry_description, side, account_type, rdfi, account, amount, name, state, seq, index, accepted_at]
+      required: [id, routing_number, originator, sec, entry_description, side, account_type, rdfi, account, amount, name, state, status, seq,
+        index, accepted_at]
       properties:
         id: {type: string, description: 'The idempotency key: printable ASCII, unique for the routing number forever.'}
         routing_number: {type: string, pattern: '^[0-9]{9}$', description: 'The bank that gets the file, which selects the shard.'}
@@ -5437,6 +5501,10 @@ components:
             data.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
+        status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
+        status_why: {type: string, description: Why no file may take this pending payment now.}
+        returnable_until: {type: string, format: date, description: 'The end of its ordinary return period, if it is sent or settled. Some return
+            codes may come later.'}
         seq: {type: integer, format: int64, description: 'Its sequence number in the shard, in order of acceptance.'}
         index: {type: integer, format: int64, description: The log index of its acceptance.}
         accepted_at: {type: string, format: date-time, description: When it was accepted.}
@@ -5455,6 +5523,7 @@ components:
         refused_why: {type: string, description: Why it was refused after a hold.}
         reversed_by: {type: string, description: The id of its reversal.}
         corrected_by: {type: string, description: The id of the payment that applies its NOC.}
+        dishonored_by: {type: string, description: The id of the dishonor of its return.}
         retried_by:
           type: array
           items: {type: string}
@@ -5470,8 +5539,8 @@ components:
     Payment:
       description: One payment.
       type: object
-      required: [v, id, routing_number, originator, sec, entry_description, side, account_type, rdfi, account, amount, name, state, seq, index,
-        accepted_at]
+      required: [v, id, routing_number, originator, sec, entry_description, side, account_type, rdfi, account, amount, name, state, status, seq,
+        index, accepted_at]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
         id: {type: string, description: 'The idempotency key: printable ASCII, unique for the routing number forever.'}
@@ -5523,6 +5592,10 @@ components:
             data.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
+        status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
+        status_why: {type: string, description: Why no file may take this pending payment now.}
+        returnable_until: {type: string, format: date, description: 'The end of its ordinary return period, if it is sent or settled. Some return
+            codes may come later.'}
         seq: {type: integer, format: int64, description: 'Its sequence number in the shard, in order of acceptance.'}
         index: {type: integer, format: int64, description: The log index of its acceptance.}
         accepted_at: {type: string, format: date-time, description: When it was accepted.}
@@ -5541,6 +5614,7 @@ components:
         refused_why: {type: string, description: Why it was refused after a hold.}
         reversed_by: {type: string, description: The id of its reversal.}
         corrected_by: {type: string, description: The id of the payment that applies its NOC.}
+        dishonored_by: {type: string, description: The id of the dishonor of its return.}
         retried_by:
           type: array
           items: {type: string}
@@ -5572,8 +5646,8 @@ components:
     PaymentTrace:
       description: A payment with its history.
       type: object
-      required: [v, id, routing_number, originator, sec, entry_description, side, account_type, rdfi, account, amount, name, state, seq, index,
-        accepted_at, steps]
+      required: [v, id, routing_number, originator, sec, entry_description, side, account_type, rdfi, account, amount, name, state, status, seq,
+        index, accepted_at, steps]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
         id: {type: string, description: 'The idempotency key: printable ASCII, unique for the routing number forever.'}
@@ -5625,6 +5699,10 @@ components:
             data.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
+        status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
+        status_why: {type: string, description: Why no file may take this pending payment now.}
+        returnable_until: {type: string, format: date, description: 'The end of its ordinary return period, if it is sent or settled. Some return
+            codes may come later.'}
         seq: {type: integer, format: int64, description: 'Its sequence number in the shard, in order of acceptance.'}
         index: {type: integer, format: int64, description: The log index of its acceptance.}
         accepted_at: {type: string, format: date-time, description: When it was accepted.}
@@ -5643,6 +5721,7 @@ components:
         refused_why: {type: string, description: Why it was refused after a hold.}
         reversed_by: {type: string, description: The id of its reversal.}
         corrected_by: {type: string, description: The id of the payment that applies its NOC.}
+        dishonored_by: {type: string, description: The id of the dishonor of its return.}
         retried_by:
           type: array
           items: {type: string}
@@ -6074,8 +6153,8 @@ components:
     Member:
       description: A payment in a file.
       type: object
-      required: [id, routing_number, originator, sec, entry_description, side, account_type, rdfi, account, amount, name, state, seq, index, accepted_at,
-        batch, trace_number]
+      required: [id, routing_number, originator, sec, entry_description, side, account_type, rdfi, account, amount, name, state, status, seq,
+        index, accepted_at, batch, trace_number]
       properties:
         id: {type: string, description: 'The idempotency key: printable ASCII, unique for the routing number forever.'}
         routing_number: {type: string, pattern: '^[0-9]{9}$', description: 'The bank that gets the file, which selects the shard.'}
@@ -6126,6 +6205,10 @@ components:
             data.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
+        status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
+        status_why: {type: string, description: Why no file may take this pending payment now.}
+        returnable_until: {type: string, format: date, description: 'The end of its ordinary return period, if it is sent or settled. Some return
+            codes may come later.'}
         seq: {type: integer, format: int64, description: 'Its sequence number in the shard, in order of acceptance.'}
         index: {type: integer, format: int64, description: The log index of its acceptance.}
         accepted_at: {type: string, format: date-time, description: When it was accepted.}
@@ -6144,6 +6227,7 @@ components:
         refused_why: {type: string, description: Why it was refused after a hold.}
         reversed_by: {type: string, description: The id of its reversal.}
         corrected_by: {type: string, description: The id of the payment that applies its NOC.}
+        dishonored_by: {type: string, description: The id of the dishonor of its return.}
         retried_by:
           type: array
           items: {type: string}
@@ -6648,8 +6732,8 @@ components:
         file.resend, file.uploaded, file.abandoned, file.resolved, file.confirmed, file.answered, file.attempt_abandoned, file.hold, file.verified,
         file.removed, retention.exported, file.cancel_wanted, file.resolving, proposal.made, proposal.approved, proposal.rejected, webhook.failing,
         webhook.recovered, webhook.given_up, webhook.reset, inbound.stored, inbound.same, inbound.changed, inbound.failed, inbound.retried, inbound.incoming,
-        inbound.done, transfer.returned, transfer.prenote_failed, transfer.changed, receiver.allowed, file.requeued, file.reconciled, exception.opened,
-        exception.resolved, alert]
+        inbound.done, transfer.returned, transfer.prenote_failed, transfer.changed, receiver.allowed, file.answer_recorded, file.requeued, file.reconciled,
+        exception.opened, exception.resolved, alert]
     EventFields:
       description: The values that an event's text is made of, by name. Empty and zero values are left out.
       type: object

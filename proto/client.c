@@ -21,7 +21,8 @@ const char *request_kind_name(enum request_kind kind)
 
 uint32_t request_kind_level(enum request_kind kind)
 {
-    return kind > REQUEST_HASH ? 2 : LEVEL_MIN; /* Numbers are given once, in order. */
+    /* Numbers are given once, in order. */
+    return kind > REQUEST_RETURNS_CONTEST ? 3 : kind > REQUEST_HASH ? 2 : LEVEL_MIN;
 }
 
 const char *outcome_name(enum outcome outcome)

@@ -142,7 +142,8 @@
     X(REQUEST_LIMITS_SHOW, "limits show")                 \
     X(REQUEST_FILES_HOLD, "files hold")                   \
     X(REQUEST_FILES_RELEASE, "files release")             \
-    X(REQUEST_RETURNS_CONTEST, "returns contest")
+    X(REQUEST_RETURNS_CONTEST, "returns contest")         \
+    X(REQUEST_FILES_ANSWER, "files answer")
 
 #define REQUEST_ENUM(name, text) name,
 enum request_kind { REQUEST_TABLE(REQUEST_ENUM) REQUEST_KINDS };

@@ -175,6 +175,13 @@ static const struct wire_field requeue_fields[] = {
     {4, WIRE_BOOL, AT(requeue.is_step), 0, 1},
     {5, WIRE_U64, AT(requeue.from), 0, UINT64_MAX},
 };
+static const struct wire_field recorded_fields[] = {
+    {1, WIRE_U64, AT(answer.file), 1, UINT64_MAX},
+    {2, WIRE_ENUM, AT(answer.answer), FILE_ANSWER_REJECTED, FILE_ANSWER_ACKNOWLEDGED},
+    {3, WIRE_SPAN, AT(answer.reason), 0, TEXT_MAX},
+    {4, WIRE_U64S, AT(answer.members), 0, REQUEUE_ENTRIES, .beside = AT(answer.members_count)},
+    {5, WIRE_I64, AT(answer.total), 0, INT64_MAX},
+};
 #define MISFIT_AT(member) offsetof(struct command_misfit, member)
 static const struct wire_field misfit_fields[] = {
     {1, WIRE_U64, MISFIT_AT(seq), 1, UINT64_MAX},
@@ -324,6 +331,7 @@ static const struct wire_message quarantine_message = BODY_MESSAGE(quarantine, q
 static const struct wire_message returns_message = BODY_MESSAGE(returns, returns_fields);
 static const struct wire_message decide_message = BODY_MESSAGE(decide, decide_fields);
 static const struct wire_message requeue_message = BODY_MESSAGE(requeue, requeue_fields);
+static const struct wire_message recorded_message = BODY_MESSAGE(recorded_answer, recorded_fields);
 static const struct wire_message level_message = BODY_MESSAGE(level_change, level_fields);
 const struct wire_message seal_message = {
     &shardgate__v1__seal__descriptor,
@@ -365,6 +373,7 @@ static const struct wire_field command_fields[] = {
     BODY(41, &returns_message, 0, COMMAND_RETURNS, COMMAND_RETURNS),
     BODY(42, &decide_message, 0, COMMAND_DECIDE, COMMAND_DECIDE),
     BODY(50, &requeue_message, 0, COMMAND_REQUEUE, COMMAND_REQUEUE),
+    BODY(51, &recorded_message, 0, COMMAND_ANSWER, COMMAND_ANSWER),
 };
 static const struct wire_message command_message = {
     &shardgate__v1__command__descriptor,
@@ -407,6 +416,8 @@ static struct command bounded(const struct command *c)
         out.decide.reason = cut(c->decide.reason, REASON_SIZE_MAX);
     } else if (c->kind == COMMAND_REQUEUE) {
         out.requeue.reason = cut(c->requeue.reason, REASON_SIZE_MAX);
+    } else if (c->kind == COMMAND_ANSWER) {
+        out.answer.reason = cut(c->answer.reason, REASON_SIZE_MAX);
     } else if (c->kind == COMMAND_INBOUND) {
         out.inbound.reason = cut(c->inbound.reason, REASON_SIZE_MAX);
     } else if (c->kind == COMMAND_CLOSE) {

@@ -52,6 +52,7 @@ enum command_kind {
     COMMAND_RETURNS, /* What the next lines of an inbound file say of payments. */
     COMMAND_DECIDE,  /* A person has decided about one of these that changed nothing. */
     COMMAND_REQUEUE, /* Payments of a file that the bank has rejected wait for the next one. From LEVEL_REQUEUE on. */
+    COMMAND_ANSWER, /* An operator records what the bank has said about a file. From LEVEL_STATUS on. */
     COMMAND_KINDS
 };
 
@@ -313,6 +314,15 @@ struct command {
             bool is_step;         /* Some more of one that was begun: */
             uint64_t from;        /* from this place of the file on. */
         } requeue;
+        struct {
+            uint64_t file;
+            enum file_answer answer; /* REJECTED or ACKNOWLEDGED. */
+            struct span reason;
+            uint64_t *members;    /* Sequence numbers of these payments alone; none: all of the file. */
+            size_t members_count; /* Up to REQUEUE_ENTRIES. */
+            struct cents
+                total; /* The file's debits and credits, as the operator quotes them; 0: not given. */
+        } answer;
         struct {
             struct window_id window; /* Closed, and stopped by them. */
             struct command_misfit *misfits;

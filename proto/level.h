@@ -29,7 +29,7 @@
  *                         trace numbers that are kept
  *   3      0.3.0          payments of level 1 are reversed as they were sent, are not left behind by
  *                         the limit on micro-entry debits, and stay out of return rates;
- *                         payments record their submitter
+ *                         payments record their submitter; repair commands go by the payment's status
  *
  * Levels 1 and 2 are released: their rules never change.
  *
@@ -186,6 +186,9 @@
 
 /* Every node limits its answers to what the caller may see, and a payment can record who submitted it. */
 #define LEVEL_CALLERS 3u
+
+/* A payment's status decides which repair commands it allows, and waiting payments are checked again when a file is built. */
+#define LEVEL_STATUS 3u
 
 /* The first program that speaks a level, "0.2.0"; NULL: not known to this one. */
 const char *level_program(uint32_t level);

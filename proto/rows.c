@@ -46,6 +46,9 @@ static const struct wire_field transfer_fields[] = {
     {63, WIRE_SPAN, TRANSFER_AT(prenote), 0, TRANSFER_ID_SIZE_MAX},
     {64, WIRE_U64, TRANSFER_AT(doubts_count), 0, UINT64_MAX},
     {65, WIRE_SPAN, TRANSFER_AT(submitter), 0, CALLER_SIZE - 1},
+    {66, WIRE_ENUM, TRANSFER_AT(answer), FILE_ANSWER_NONE, FILE_ANSWERS - 1},
+    {67, WIRE_U64, TRANSFER_AT(dishonored_by), 0, UINT64_MAX},
+    {68, WIRE_BOOL, TRANSFER_AT(is_contested), 0, 1},
 };
 
 #define FORMER_AT(member) offsetof(struct former_row, member)
@@ -130,6 +133,8 @@ static const struct wire_field file_fields[] = {
     {60, WIRE_U64, FILE_AT(requeued.count), 0, UINT64_MAX},
     {61, WIRE_I64, FILE_AT(requeued.debit), 0, INT64_MAX},
     {62, WIRE_I64, FILE_AT(requeued.credit), 0, INT64_MAX},
+    {63, WIRE_BOOL, FILE_AT(is_only_echoed), 0, 1},
+    {64, WIRE_U64, FILE_AT(contradicted_index), 0, UINT64_MAX},
 };
 
 #define MONEY_AT(member) offsetof(struct money, member)
@@ -340,11 +345,11 @@ static bool draft_is_valid(const void *in)
 }
 
 /* The highest field that each level has. */
-static const uint8_t transfer_last[] = {0, 10, 64, 65};
+static const uint8_t transfer_last[] = {0, 10, 64, 68};
 static const uint8_t former_last[] = {0, 1, 6, 6};
 static const uint8_t fold_last[] = {0, 4, 5, 5};
 static const uint8_t window_last[] = {0, 19, 20, 20};
-static const uint8_t file_last[] = {0, 16, 62, 62};
+static const uint8_t file_last[] = {0, 16, 62, 64};
 static const uint8_t counters_last[] = {0, 18, 93, 93};
 static const uint8_t ledger_last[] = {0, 1, 12, 12};
 static const uint8_t event_last[] = {0, 7, 8, 8};

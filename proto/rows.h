@@ -65,8 +65,12 @@ struct transfer_row {
         held_again_index; /* Where a person made a hold longer, or took it over from the screening; 0: never. */
     struct span
         prenote; /* Id of the prenote that it waits for by the setting, as if it had after_prenote; or empty. */
-    uint64_t doubts_count; /* Open exceptions that say that it came back. */
-    struct span submitter; /* The user or service that submitted it; empty: not recorded. */
+    uint64_t doubts_count;   /* Open exceptions that say that it came back. */
+    struct span submitter;   /* The user or service that submitted it; empty: not recorded. */
+    enum file_answer answer; /* The bank's, for this entry in its file, as an operator recorded it. */
+    uint64_t
+        dishonored_by; /* seq of the newest dishonor of its return; 0: none, or from before LEVEL_STATUS. */
+    bool is_contested; /* The receiving bank has contested that dishonor. */
 };
 /* A payment in a file that the bank has rejected, as it was there. */
 struct former_row {
@@ -184,6 +188,9 @@ struct file_row {
     uint64_t answer_inbound;   /* and in which inbound_row. */
     bool is_told;              /* The bank has told of a payment in it, right or wrong: it has the file. */
     struct money requeued;     /* Of its payments, those that have left it: it was rejected. */
+    bool is_only_echoed;       /* is_told rests on reconciliation entries alone. */
+    uint64_t
+        contradicted_index; /* Where the bank said that it has it, after payments had left it; 0: it has not. */
 };
 /* None of its payments is in it any more. */
 bool file_is_requeued(const struct file_row *f);
@@ -368,6 +375,13 @@ struct item_row {
     uint64_t dishonored_by; /* seq of the newest transfer that sends it back; 0: none does. */
     bool is_doubt;          /* It counts in doubts_count of its payment while it is open. */
 };
+
+/* Would a dishonor of this item move the payment's money again? Not if the item is a second return, or a dishonor. */
+static inline bool item_dishonor_restores_payment(const struct item_row *item)
+{
+    return item->item.kind == ITEM_RETURN && item->item.seq != 0 && item->fault != ITEM_FAULT_AGAIN &&
+           item->fault != ITEM_FAULT_UNKNOWN && item->fault != ITEM_FAULT_REQUEUED;
+}
 
 struct counters_row {
     uint64_t next_seq, next_file;

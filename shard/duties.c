@@ -229,7 +229,8 @@ void duties_told(struct duties *d, enum command_kind kind)
         duty_wake(&d->env, DUTY_UPLOADS | DUTY_OVERDUE);
     } else if (kind == COMMAND_SUSPEND || kind == COMMAND_SCREEN) {
         duty_wake(&d->env, DUTY_HOLDS);
-    } else if (kind == COMMAND_FILE_CANCEL || kind == COMMAND_RESOLVE || kind == COMMAND_RESEND) {
+    } else if (kind == COMMAND_FILE_CANCEL || kind == COMMAND_RESOLVE || kind == COMMAND_RESEND ||
+               kind == COMMAND_ANSWER) {
         duty_wake(&d->env, DUTY_RETRY | DUTY_OVERDUE);
     } else if (kind == COMMAND_HOOK) {
         hooks_told(&d->hooks);

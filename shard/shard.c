@@ -488,6 +488,9 @@ static uint32_t level_of(const struct command *c)
     if (c->kind == COMMAND_REQUEUE) {
         return LEVEL_REQUEUE;
     }
+    if (c->kind == COMMAND_ANSWER) {
+        return LEVEL_STATUS;
+    }
     if (c->kind == COMMAND_EXPIRE) {
         return LEVEL_RETENTION;
     }

@@ -352,7 +352,10 @@
 #define FILE_REVERSE_TRANSFERS 128 /* That files reverse takes back at a time; */
 #define FILE_REVERSE_REFUSED 1000  /* with so many refused ones it answers, and is asked again. */
 #define REVERSAL_BANKING_DAYS 5    /* From the settlement of a payment until it can be taken back. */
-#define PRENOTE_WAIT_DAYS 3        /* Banking days behind a prenote, when not set, */
+#define REJECTION_BANKING_DAYS 2 /* After settlement, within which an operator's word is enough to requeue. */
+#define RETURN_BANKING_DAYS 2    /* After settlement, within which the receiving bank may return a payment. */
+#define RETURN_LONG_DAYS 60      /* The same in calendar days, where a consumer must object first. */
+#define PRENOTE_WAIT_DAYS 3      /* Banking days behind a prenote, when not set, */
 #define PRENOTE_AHEAD_DAYS 7 /* A prenote that is dated further ahead makes no payment wait by the setting. */
 #define PRENOTE_WAIT_DAYS_MAX 10
 #define RETRIES_MAX 2  /* Of a debit that came back unpaid, */

@@ -180,3 +180,13 @@ const struct originator_settings *settings_originator(const struct settings *s, 
     }
     return NULL;
 }
+
+bool shard_fetches_returns(const struct shard_settings *s)
+{
+    for (size_t i = 0; i < s->inbound_count; i++) {
+        if (s->inbound[i].kind == INBOUND_AUTO || s->inbound[i].kind == INBOUND_RETURNS) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -340,4 +340,7 @@ const struct key *settings_find_newer_key(const struct settings *s);
 /* The originator of this name, or NULL. */
 const struct originator_settings *settings_originator(const struct settings *s, struct span name);
 
+/* Does it fetch files that may hold returns? */
+bool shard_fetches_returns(const struct shard_settings *s);
+
 #endif

@@ -141,6 +141,9 @@ PaymentState:
   doc: The state of a payment. `changed` means that it was paid and got a notification of change (NOC).
   table: transfer_state
   values: [returned, prenote_failed, changed, reconciled]
+PaymentStatus:
+  doc: Whether a payment's money has moved. See reference/statuses.md.
+  table: payment_status
 ItemSummary:
   doc: A return or NOC of a payment. Only `item` remains after its retention.
   keys:
@@ -158,6 +161,9 @@ PaymentRow:
   with: [transfer_fields]
   keys:
     state: PaymentState
+    status: PaymentStatus
+    status_why?: text Why no file may take this pending payment now.
+    returnable_until?: date The end of its ordinary return period, if it is sent or settled. Some return codes may come later.
     seq: int Its sequence number in the shard, in order of acceptance.
     index: int The log index of its acceptance.
     accepted_at: time When it was accepted.
@@ -175,6 +181,7 @@ PaymentRow:
     refused_why?: text Why it was refused after a hold.
     reversed_by?: text The id of its reversal.
     corrected_by?: text The id of the payment that applies its NOC.
+    dishonored_by?: text The id of the dishonor of its return.
     retried_by?: text[] The ids of its retries.
     returned?: ItemSummary Its return.
     changed?: ItemSummary Its newest NOC.

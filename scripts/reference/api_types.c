@@ -7,6 +7,7 @@
 #include "proto/transfer_field.h"
 #include "shard/ach/verify/check.h"
 #include "shard/state/rows/event.h"
+#include "shard/state/transfers/status.h"
 #include "supervisor/base/verb.h"
 #include "supervisor/catalog/catalog.h"
 #include "supervisor/cli/verbs.h"
@@ -41,6 +42,7 @@ static void add_payment_enums(json_t *o)
 {
     ADD_NAMES(o, "account_type", account_type_name, ACCOUNT_CHECKING, ACCOUNT_TYPES)
     ADD_NAMES(o, "ach_rule", ach_rule_name, 0, ACH_RULES_COUNT)
+    ADD_NAMES(o, "payment_status", payment_status_name, PAYMENT_SCHEDULED, PAYMENT_STATUSES)
     ADD_NAMES(o, "transfer_state", transfer_state_name, TRANSFER_PENDING, TRANSFER_STATES)
     ADD_NAMES(o, "window_state", window_state_name, WINDOW_CLOSED, WINDOW_STATES)
     ADD_NAMES(o, "file_state", file_state_name, FILE_SEALED, FILE_STATES)

@@ -6,16 +6,20 @@
 #include "shard/ach/build/order.h"
 #include "shard/ach/rules/stream.h"
 #include "shard/ach/calendar/window.h"
+#include "shard/state/transfers/recheck.h"
 #include "shard/state/transfers/reversal.h"
 
 /* A forecast, of which the last one is kept: payments come in thousands, and most of them go when
  * the one before does. */
-static enum sg_err ask(struct submitter *q, const struct transfer *t, struct forecast *out)
+static enum sg_err ask(struct submitter *q, const struct transfer *t, struct day not_before,
+                       struct forecast *out)
 {
     const struct duty_settings *d = q->env->settings;
+    int64_t open_ms = windows_open_ms(q->windows);
+    int64_t first_ms = day_is_none(not_before) ? open_ms : zone_unix_ms(d->zone, not_before, 0);
     struct submit_outlook *last = &q->outlook;
     struct submit_outlook now = {.version = d->s.version,
-                                 .open_ms = windows_open_ms(q->windows),
+                                 .open_ms = first_ms > open_ms ? first_ms : open_ms,
                                  .closed = q->windows->closed,
                                  .wanted = t->effective_date,
                                  .side = day_is_none(t->effective_date) ? SIDE_NONE : t->side,
@@ -44,9 +48,9 @@ static bool is_past_same_day(const struct submitter *q, const struct transfer *t
     return t->effective_date.n <= today.n && now_ms > window_same_day_until_ms(&d->s.shard, d->zone, today);
 }
 
-/* t as it goes behind its prenote: dated by the day on which the prenote has settled, or will. false: nobody can tell, as
- * the prenote is held. */
-static bool date_behind_prenote(struct submitter *q, struct arena *a, struct transfer *t)
+/* Date t by the day on which its prenote, or the payment that it reverses, has settled or will. *not_before: the first day
+ * on which it may be sent. false: nobody can tell, as the prenote is held. */
+static bool date_by_original(struct submitter *q, struct arena *a, struct transfer *t, struct day *not_before)
 {
     struct duty_read r;
     struct transfer_row row;
@@ -55,15 +59,19 @@ static bool date_behind_prenote(struct submitter *q, struct arena *a, struct tra
     if (duty_read_begin(&r, q->env->kv, q->env->routing_number.n) != SG_OK) {
         return false;
     }
-    enum sg_err err = state_transfer_by_id(&r.rows, t->after_prenote, a, &row);
+    enum sg_err err = state_transfer_by_id(&r.rows, transfer_original(t), a, &row);
     duty_read_end(&r);
     if (err == SG_OK && row.state == TRANSFER_PENDING) {
         err = transfer_decode(row.encoded, a, &prenote);
-        err = err == SG_OK ? ask(q, &prenote, &f) : err;
+        err = err == SG_OK ? ask(q, &prenote, DAY_NONE, &f) : err;
         row.state = TRANSFER_SEALED;
         row.effective = err == SG_OK ? f.effective.day : DAY_NONE;
     }
-    return err == SG_OK && row.state == TRANSFER_SEALED && reversal_is_due(&q->env->settings->s, &row, t);
+    if (err != SG_OK || row.state != TRANSFER_SEALED) {
+        return false;
+    }
+    *not_before = t->after_prenote.n > 0 ? recheck_prenote_day(&q->env->settings->s, &row) : DAY_NONE;
+    return reversal_is_due(&q->env->settings->s, &row, t);
 }
 
 unsigned note_outlook(struct submitter *q, const struct transfer *t, struct arena *a, struct submit_result *r)
@@ -71,18 +79,20 @@ unsigned note_outlook(struct submitter *q, const struct transfer *t, struct aren
     const struct duty_settings *d = q->env->settings;
     struct forecast f;
     struct transfer dated;
+    struct day not_before = DAY_NONE;
     if (d->zone == NULL) {
         return 0;
     }
-    if (t->after_prenote.n > 0) {
+    if (t->after_prenote.n > 0 ||
+        (t->reverses.n > 0 && d->s.level >= LEVEL_STATUS && d->s.shard.windows_count > 0)) {
         dated = *t;
         t = &dated;
-        if (d->s.shard.windows_count == 0 || !date_behind_prenote(q, a, &dated)) {
+        if (d->s.shard.windows_count == 0 || !date_by_original(q, a, &dated, &not_before)) {
             return 0;
         }
     }
-    bool is_known =
-        d->s.shard.windows_count > 0 && ask(q, t, &f) == SG_OK && duty_time_is_sane(f.window.close_ms);
+    bool is_known = d->s.shard.windows_count > 0 && ask(q, t, not_before, &f) == SG_OK &&
+                    duty_time_is_sane(f.window.close_ms);
     if (is_known) {
         r->window = arena_dup(a, d->s.shard.windows[f.window.window].name);
         r->closes_ms = f.window.close_ms;

@@ -44,6 +44,8 @@ static enum sg_err apply_kind(struct apply *a)
         return apply_decide(a);
     case COMMAND_REQUEUE:
         return apply_requeue(a);
+    case COMMAND_ANSWER:
+        return apply_recorded_answer(a);
     case COMMAND_PROPOSE:
         return apply_propose(a);
     case COMMAND_REJECT:

@@ -38,6 +38,8 @@ MUST_USE enum sg_err apply_returns(struct apply *a);
 MUST_USE enum sg_err apply_decide(struct apply *a);
 /* Payments of a file that the bank has rejected wait for the next one (requeue.h). */
 MUST_USE enum sg_err apply_requeue(struct apply *a);
+/* An operator records what the bank has said about a file (recorded.c). */
+MUST_USE enum sg_err apply_recorded_answer(struct apply *a);
 /* PROPOSE, REJECT. */
 MUST_USE enum sg_err apply_propose(struct apply *a);
 MUST_USE enum sg_err apply_reject(struct apply *a);

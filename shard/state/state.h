@@ -100,8 +100,9 @@ struct member {
     uint64_t seq;
     struct transfer transfer;
     struct day effective;
-    bool same_day;      /* With effective: what effective_entry_date() says. */
-    struct span stream; /* Empty: the shard has none. */
+    bool same_day;       /* With effective: what effective_entry_date() says. */
+    struct span stream;  /* Empty: the shard has none. */
+    bool is_conditional; /* Whether it may go depends on facts that can change. */
 };
 MUST_USE enum sg_err state_window_members(struct rows *r, const struct window_row *w,
                                           const struct settings *settings, struct processing p,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/base/check.h"
+#include "shard/state/transfers/status.h"
 
 #define OPTION_NAME(id, name, letter, placeholder) [OPTION_##id] = {name, letter, placeholder},
 const struct option_name option_names[OPTIONS] = {

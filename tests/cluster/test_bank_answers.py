@@ -70,6 +70,30 @@ def printed(sent, status, error):
     return (f"{'AJ001A01A08052  ':>24}" + "".join(f"{r:81}" for r in records)).encode()
 
 
+def test_repairs_follow_the_status():
+    with Cluster() as c:
+        d = Desk(c, ack_forms=FORMS)
+        first, second = paid = transfers(A, 2)
+
+        def having(status):
+            return [t["id"] for t in c.ask("transfers", "list", A, "--status", status)["transfers"]]
+
+        sent = d.send(paid)
+        check("returnable_until" in c.ask("transfers", "show", A, first["id"]), "a sent payment has the end of its return period")
+        c.accept([{"id": "undo", "routing_number": A, "reverses": first["id"]}])
+        d.put(printed(sent, "FILE PENDED", "OVER THE LIMIT"))
+        same((having("pended"), having("held")), ([first["id"], second["id"]], ["undo"]), "while the bank has not decided")
+        c.run("files", "requeue", A, 1, "--reason", "a call", status=4)
+        c.run("files", "answer", A, 1, "--as", "rejected", "--amount", "1", "--reason", "a call", status=4)
+        c.run("files", "answer", A, 1, "--as", "rejected", "--reason", "a call")
+        same(having("rejected"), [first["id"], second["id"]], "after the operator's call")
+        same(c.cli("files", "reverse", A, 1).returncode != 0, True, "a rejected file is not reversed")
+        d.send(transfers(A, 1))
+        same(c.ask("files", "show", A, 2)["entries"], 1, "entries of the next file, without the reversal")
+        check("rejected" in c.ask("transfers", "show", A, "undo")["status_why"], "the reversal says why it waits")
+        c.run("transfers", "list", A, "--status", "paid", status=2)
+
+
 def test_rejected_files_and_batches():
     with Cluster() as c:
         d = Desk(c, ack_forms=FORMS)
@@ -223,7 +247,7 @@ def test_prenotes_retries_and_a_dead_node():
         d.put(returned(sent.data, [(0, "R03", "", None), (1, "C01", "4410024", None), (2, "R01", "", None)]))
         for outcome in ("accepted", "folded"):
             same(c.ask("transfers", "retry", A, debit["id"], "again")["results"][0]["outcome"], outcome, "by its verb")
-        check("no return of its retry" in c.submit([dict(retry, id="once more")])[0]["reason"], "while the first retry stands")
+        check("its retry has not been returned" in c.submit([dict(retry, id="once more")])[0]["reason"], "while the first retry stands")
         live = transfer(A, account=shut["account"])
         refused = c.submit([live, transfer(A, account=changed["account"], after_prenote=changed["id"])])
         same([(r["outcome"], r.get("field"), r.get("rule")) for r in refused],
@@ -258,7 +282,7 @@ def test_what_is_in_doubt_and_what_is_not_ours():
         late = datetime.date.today() + datetime.timedelta(20)
         d.put(returned(sent.data, [(ids.index(debit["id"]), "R09", "", None)], late))
         reversal = {"id": "back", "routing_number": A, "reverses": debit["id"]}
-        check("resolve that first" in c.submit([reversal])[0]["reason"], "its money may be back already")
+        check("Resolve that first" in c.submit([reversal])[0]["reason"], "its money may be back already")
         same(c.ask("transfers", "show", debit["id"], "--shard", A)["open_exceptions"], 1, "the payment says so")
 
         foreign = returned(sent.data, [(ids.index(credit["id"]), "R03", "", None)]).replace(f"799R03{A[:8]}".encode(), b"799R0399999999")

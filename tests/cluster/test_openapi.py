@@ -181,6 +181,7 @@ def files(s):
     s.pay()
     rejected = s.close_window()
     nacha = api.get(FILE + "/bytes", file=rejected)
+    api.post(FILE + "/answer", {"as": "rejected", **WHY}, file=rejected)
     api.post(FILE + "/resend", WHY, file=rejected)
     until("the first copy is found at the bank", lambda: api.get(FILE, file=rejected)["state"] == "hold")
     api.post(FILE + "/resolve", WHY | {"as": "uploaded"}, file=rejected)

@@ -232,7 +232,7 @@ def check_file_reversal(c):
     for outcome in ("accepted", "folded"):
         answer = c.ask("files", "reverse", "1", "--shard", B, status=1)
         same((answer[outcome], answer["rejected"]), (2, 1), f"files reverse: {outcome}, and rejected")
-        check("taken back already" in answer["refused"][0]["reason"], f"refused: {answer['refused']}")
+        check("its status is reversed" in answer["refused"][0]["reason"], f"refused: {answer['refused']}")
 
 
 def test_transfers():

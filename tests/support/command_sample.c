@@ -306,6 +306,17 @@ static void fill_requeue(struct command *c)
     c->requeue.from = 600;
 }
 
+static void fill_answer(struct command *c)
+{
+    static uint64_t accepted[] = {17, 300};
+    c->answer.file = 12;
+    c->answer.answer = FILE_ANSWER_ACKNOWLEDGED;
+    c->answer.reason = span_str("a call at 10:42");
+    c->answer.members = accepted;
+    c->answer.members_count = 2;
+    c->answer.total.n = 125075;
+}
+
 static void (*const fills[COMMAND_KINDS])(struct command *c) = {
     [COMMAND_SUBMIT] = fill_submit,
     [COMMAND_CANCEL] = fill_cancel,
@@ -342,6 +353,7 @@ static void (*const fills[COMMAND_KINDS])(struct command *c) = {
     [COMMAND_RETURNS] = fill_returns,
     [COMMAND_DECIDE] = fill_decide,
     [COMMAND_REQUEUE] = fill_requeue,
+    [COMMAND_ANSWER] = fill_answer,
 };
 
 /* A command of each kind, every field set. */

@@ -145,6 +145,16 @@ static void step_requeue(struct state_world *w, state_apply_fn *apply)
         c.requeue.members = members + test_random_below(&w->of_requeues, count);
         c.requeue.members_count = 1;
     }
+    if (w->a.level >= LEVEL_STATUS && w->a.index % 2 == 0) { /* The operator records the bank's word first. */
+        struct command word = {.kind = COMMAND_ANSWER,
+                               .answer = {.file = c.requeue.file,
+                                          .answer = FILE_ANSWER_REJECTED,
+                                          .reason = c.requeue.reason,
+                                          .members = c.requeue.members,
+                                          .members_count = c.requeue.members_count}};
+        enum sg_err recorded = apply(w, &word).err;
+        assert_true(recorded == SG_OK || recorded == SG_CONFLICT);
+    }
     enum sg_err err = apply(w, &c).err;
     assert_true(err == SG_OK || err == SG_CONFLICT);
     state_check(w);

@@ -498,6 +498,8 @@ const struct script_verb script_commands[] = {
     {"decide", script_decide, NULL},
     {"answer", script_answer, NULL},
     {"requeue", script_requeue, NULL},
+    {"record", script_record, NULL},
+    {"later", script_later, NULL},
     {"term", do_term, NULL},
     {NULL, NULL, NULL},
 };

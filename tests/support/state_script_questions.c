@@ -480,5 +480,6 @@ const struct script_verb script_questions[] = {
     {"exceptions", NULL, script_exceptions},
     {"rates", NULL, script_rates},
     {"links", NULL, script_links},
+    {"statuses", NULL, script_statuses},
     {NULL, NULL, NULL},
 };

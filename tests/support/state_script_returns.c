@@ -13,6 +13,7 @@
 
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/inbound/returns.h"
+#include "shard/state/transfers/recheck.h"
 
 #define FILE_SIZE 100 /* Each item of a script takes one byte of its file. */
 #define ODFI 12210527ull
@@ -129,17 +130,68 @@ void script_decide(struct script *s)
     script_apply(s, &c);
 }
 
+static uint64_t *members_arg(struct script *s, size_t *count)
+{
+    const char *next = script_arg(s, "members");
+    uint64_t *members = arena_array(&s->arena, REQUEUE_ENTRIES, sizeof *members);
+    while (next != NULL && *next != '\0') {
+        char *end;
+        members[(*count)++] = strtoull(next, &end, 10);
+        next = *end == ',' ? end + 1 : end;
+    }
+    return members;
+}
+
+/* record file=N [accepted] [members=SEQ,...] [total=CENTS]: an operator records the bank's answer. */
+void script_record(struct script *s)
+{
+    struct command c = {.kind = COMMAND_ANSWER,
+                        .answer = {.file = script_number(s, "file", 0), .reason = span_str("call")}};
+    c.answer.answer = script_arg(s, "accepted") != NULL ? FILE_ANSWER_ACKNOWLEDGED : FILE_ANSWER_REJECTED;
+    c.answer.members = members_arg(s, &c.answer.members_count);
+    c.answer.total.n = (int64_t)script_number(s, "total", 0);
+    script_apply(s, &c);
+}
+
+/* later days=N: commands are made so much later from here on. */
+void script_later(struct script *s)
+{
+    s->rig.later_ms = (int64_t)script_number(s, "days", 0) * INT64_C(86400000);
+}
+
+/* statuses day=DAY: of all payments, on that day. */
+enum sg_err script_statuses(struct script *s, struct rows *rows)
+{
+    struct settings settings;
+    struct transfer_row *all = NULL;
+    size_t count = 0;
+    const struct fact_reader r = {
+        .rows = rows, .settings = &settings, .today = script_day(script_arg(s, "day")), .arena = &s->arena};
+    enum sg_err err = state_settings(rows, 0, &s->arena, &settings);
+    err = err == SG_OK ? state_transfers(rows, 0, 0, 100, &s->arena, &all, &count) : err;
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        struct transfer t;
+        struct payment_report p;
+        char day[DAY_TEXT_SIZE];
+        err = transfer_decode(all[i].encoded, &s->arena, &t);
+        err = err == SG_OK ? recheck_report(&r, &all[i], &t, &p) : err;
+        if (err == SG_OK) {
+            bytes_printf(&s->out, SPAN_FMT " %s", SPAN_ARG(t.id), payment_status_name(p.status));
+            if (!day_is_none(p.returnable_until)) {
+                bytes_printf(&s->out, ", dated %s", day_text(all[i].effective, day));
+                bytes_printf(&s->out, ", returnable until %s", day_text(p.returnable_until, day));
+            }
+            bytes_printf(&s->out, "%s%s\n", p.why != NULL ? ": " : "", p.why != NULL ? p.why : "");
+        }
+    }
+    return err;
+}
+
 /* requeue file=N [reason=TEXT] [members=SEQ,...] [by=WHO] [from=N]: payments of a rejected file go with the next one. */
 void script_requeue(struct script *s)
 {
     struct command c = {.kind = COMMAND_REQUEUE, .requeue = {.file = script_number(s, "file", 0)}};
-    const char *next = script_arg(s, "members");
-    c.requeue.members = arena_array(&s->arena, REQUEUE_ENTRIES, sizeof *c.requeue.members);
-    while (next != NULL && *next != '\0') {
-        char *end;
-        c.requeue.members[c.requeue.members_count++] = strtoull(next, &end, 10);
-        next = *end == ',' ? end + 1 : end;
-    }
+    c.requeue.members = members_arg(s, &c.requeue.members_count);
     c.requeue.reason = script_text(script_arg(s, "reason"));
     c.by = script_text(script_arg(s, "by"));
     c.requeue.is_step = script_arg(s, "from") != NULL;

@@ -145,9 +145,8 @@ static enum sg_err add_windows(struct attention_list *l, const struct file_row *
         }
         if (w[i].left_behind_count > 0 && !is_later_done) {
             add(l, "left behind", &w[i].id,
-                "left %" PRIu64 " due transfers behind, which the settings take no more: 'shardgate events "
-                "%s' says why; give "
-                "them their originator or limit back, or cancel them",
+                "left %" PRIu64
+                " due payments behind: 'shardgate events %s' says why. Remove the cause, or cancel them",
                 w[i].left_behind_count, aba);
         }
         if (w[i].hold && !is_told(l, &w[i].id)) {

@@ -21,6 +21,7 @@
 #include <string.h>
 
 #include "proto/base/fault.h"
+#include "shard/state/files/former.h"
 #include "shard/state/rows/counters.h"
 #include "shard/state/families.h"
 #include "shard/state/inbound/inbound.h"

@@ -8,6 +8,7 @@
 #include "shard/ach/rules/stream.h"
 #include "shard/ach/rules/validate.h"
 #include "shard/state/inbound/dishonor.h"
+#include "shard/state/transfers/recheck.h"
 #include "shard/state/transfers/reversal.h"
 
 #define WHY_SIZE 256
@@ -85,6 +86,21 @@ static enum sg_err is_in_vain(struct rows *r, const struct settings *s, const st
     return err;
 }
 
+/* If not, *fit and why say so, or *err does. */
+static bool passes_recheck(struct rows *r, const struct settings *s, const struct transfer_row *row,
+                           const struct transfer *t, struct day closes, struct arena *a, char why[WHY_SIZE],
+                           enum fit *fit, enum sg_err *err)
+{
+    const struct fact_reader reader = {.rows = r, .settings = s, .today = closes, .arena = a};
+    struct recheck check;
+    *err = recheck_payment(&reader, row, t, &check);
+    if (*err == SG_OK && check.why != NULL) {
+        (void)snprintf(why, WHY_SIZE, "%s", check.why);
+        *fit = check.needs_person ? FIT_UNFIT : FIT_NOT_DUE;
+    }
+    return *err == SG_OK && check.why == NULL;
+}
+
 /* A row in state PENDING. FIT_MEMBER: out is filled. FIT_UNFIT: why, unless NULL. */
 static enum sg_err judge(struct rows *r, const struct window_row *w, const struct settings *settings,
                          const struct processing *p, const struct transfer_row *row, struct arena *a,
@@ -129,14 +145,16 @@ static enum sg_err judge(struct rows *r, const struct window_row *w, const struc
     }
     bool in_vain = false;
     err = is_in_vain(r, settings, row, &t, &original, at_close.day, a, why, &in_vain);
-    if (err != SG_OK || in_vain) {
+    if (err != SG_OK || in_vain || !passes_recheck(r, settings, row, &t, at_close.day, a, why, fit, &err)) {
         return err;
     }
-    *out = (struct member){.seq = row->seq,
-                           .transfer = t,
-                           .effective = effective.day,
-                           .same_day = effective.same_day,
-                           .stream = stream != NULL ? stream->name : SPAN_NONE};
+    *out =
+        (struct member){.seq = row->seq,
+                        .transfer = t,
+                        .effective = effective.day,
+                        .same_day = effective.same_day,
+                        .stream = stream != NULL ? stream->name : SPAN_NONE,
+                        .is_conditional = transfer_original(&t).n > 0 || recheck_applies(settings, row, &t)};
     *fit = is_for_file(settings, out) ? FIT_MEMBER : FIT_APART;
     return check_fold(r, &t, row->seq);
 }

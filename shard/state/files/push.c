@@ -6,6 +6,7 @@
 #include "shard/state/inbound/answer.h"
 #include "shard/state/rows/attempts.h"
 #include "shard/state/rows/life.h"
+#include "shard/state/transfers/facts.h"
 
 /* --- The one push --------------------------------------------------------------------- */
 
@@ -96,7 +97,7 @@ enum sg_err cancel_staged(struct apply *a, struct file_row *f)
 
 /* --- Once more ------------------------------------------------------------------------- */
 
-/* Only a file that rests can be sent again: another one is on its way by itself. */
+/* The rules before LEVEL_STATUS. Only a file that rests can be sent again: another one is on its way by itself. */
 static const char *judge_resend(const struct file_row *f)
 {
     const char *told =
@@ -133,6 +134,21 @@ static const char *judge_resend(const struct file_row *f)
     check_failed(__FILE__, __LINE__, "a decoded row has a state");
 }
 
+static enum sg_err ask_resend(struct apply *a, const struct file_row *f, const char **why)
+{
+    struct settings s = {.version = 0};
+    struct payment_facts facts;
+    const struct fact_reader r = fact_reader_of(a, &s);
+    if (a->command->level < LEVEL_STATUS) {
+        *why = judge_resend(f);
+        return SG_OK;
+    }
+    enum sg_err err = state_settings(a->rows, a->command->level, a->arena, &s);
+    err = err == SG_OK ? facts_of_file(&r, f, &facts) : err;
+    *why = err == SG_OK ? action_refusal(ACTION_RESEND, &facts, a->arena) : NULL;
+    return err;
+}
+
 /* The same words sent twice (a command that is repeated because its answer was lost) send
  * nothing twice. An uploaded file has no staged copy left that anybody could deliver; that of a
  * held one is taken back first. */
@@ -146,7 +162,11 @@ enum sg_err apply_resend(struct apply *a, struct file_row *f)
     if (span_eq(reason, f->resent)) {
         return apply_same(a, "for this reason it was sent again already; for another time say another one");
     }
-    const char *why = judge_resend(f);
+    const char *why = NULL;
+    enum sg_err err = ask_resend(a, f, &why);
+    if (err != SG_OK) {
+        return err;
+    }
     if (why != NULL) {
         return apply_refuse(a, SG_CONFLICT, "resend refused: file " SPAN_FMT " is %s: %s",
                             SPAN_ARG(f->seal.name), file_state_name(f->state), why);
@@ -154,8 +174,9 @@ enum sg_err apply_resend(struct apply *a, struct file_row *f)
     f->resent = reason;
     f->reason = reason;
     answer_forget(f);
-    enum sg_err err =
-        apply_event(a, EVENT_FILE_RESEND, f->seal.name, EVENT_FIELDS(event_span("reason", reason)));
+    f->is_told = f->is_told && !f->is_only_echoed; /* The echo was of the rejected upload. */
+    f->is_only_echoed = false;
+    err = apply_event(a, EVENT_FILE_RESEND, f->seal.name, EVENT_FIELDS(event_span("reason", reason)));
     if (err != SG_OK) {
         return err;
     }

@@ -8,7 +8,7 @@
 #include "shard/ach/build/totals.h"
 #include "shard/ach/rules/validate.h"
 #include "shard/state/files/member.h"
-#include "shard/state/files/requeue.h"
+#include "shard/state/files/former.h"
 #include "shard/state/rows/store.h"
 #include "storage/kept.h"
 
@@ -52,14 +52,14 @@ static enum sg_err load(struct rows *r, uint64_t file, struct arena *a, struct f
     return err;
 }
 
-/* A payment behind a prenote was dated by that, which may be gone: its row says how. */
+/* A reversal, or a payment behind a prenote, was dated by its original, which may be gone: its row says how. */
 static bool is_dated(const struct file_rebuild *b, const struct transfer_row *row, const struct transfer *t,
                      struct effective *out)
 {
     struct processing p = member_processing(&b->window, &b->file.seal, b->settings.level);
     struct transfer dated = *t;
     bool is_due = effective_entry_date(&b->settings, t, p, out);
-    if (is_due && t->after_prenote.n > 0 && out->day.n < row->effective.n) {
+    if (is_due && (t->after_prenote.n > 0 || t->reverses.n > 0) && out->day.n < row->effective.n) {
         dated.effective_date = row->effective;
         is_due = effective_entry_date(&b->settings, &dated, p, out);
     }

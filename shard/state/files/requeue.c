@@ -3,180 +3,18 @@
 #include <inttypes.h>
 
 #include "proto/base/fault.h"
+#include "shard/state/files/former.h"
 #include "shard/state/inbound/answer.h"
 #include "shard/state/rows/counters.h"
 #include "shard/state/families.h"
 #include "shard/state/rows/life.h"
 #include "shard/state/inbound/rates.h"
+#include "shard/state/transfers/facts.h"
 #include "shard/state/transfers/waiting.h"
-
-/* --- Where a payment was before --------------------------------------------------------------------- */
-
-static enum sg_err former_of(struct rows *r, const struct kv_cursor *c, struct former_row *out)
-{
-    return former_row_decode(c->value, out) == SG_OK
-               ? SG_OK
-               : kv_corrupt(r->kv, KV_STATE, rows_key(c), "row of a payment in a rejected file");
-}
-
-static void take_former(struct transfer_row *row, const struct former_row *f)
-{
-    row->state = TRANSFER_SEALED;
-    row->file = f->file;
-    row->trace = f->trace;
-    row->effective = f->effective;
-    row->returned = 0; /* Whatever the bank has said since is about the one that goes now. */
-    row->returned_index = 0;
-    row->reconciled = 0;
-}
-
-enum sg_err requeue_row_in(struct rows *r, uint64_t file, struct transfer_row *row)
-{
-    struct state_key key = key_former(row->seq, file);
-    struct former_row former;
-    struct span value;
-    if (row->file == file) {
-        return SG_OK;
-    }
-    enum sg_err err = row->requeued_index == 0 ? SG_NOTFOUND : rows_get(r, key_span(&key), &value);
-    if (err == SG_OK) {
-        err =
-            store_decoded(r, &key, "row of a payment in a rejected file", former_row_decode(value, &former));
-    }
-    if (err == SG_OK) {
-        take_former(row, &former);
-    }
-    return err;
-}
-
-enum sg_err state_formers(struct rows *r, uint64_t seq, struct arena *a, struct former_row **out,
-                          size_t *count)
-{
-    struct state_key key = key_former(seq, 0);
-    struct bytes found = BYTES_NONE;
-    struct former_row former;
-    struct kv_cursor c;
-    enum sg_err err = SG_OK;
-    rows_cursor(r, &c, key_span(&key));
-    while (err == SG_OK && (err = kv_next(&c)) == SG_OK) {
-        err = former_of(r, &c, &former);
-        bytes_append(&found, &former, sizeof former);
-    }
-    kv_cursor_release(&c);
-    *count = found.n / sizeof former;
-    *out = arena_array(a, *count, sizeof **out);
-    for (size_t i = 0; i < *count; i++) {
-        (*out)[i] = ((const struct former_row *)(const void *)found.p)[i];
-    }
-    bytes_release(&found);
-    return err == SG_NOTFOUND ? SG_OK : err;
-}
-
-enum sg_err requeue_row_of_trace(struct rows *r, uint32_t trace, struct transfer_row *row)
-{
-    struct arena a = ARENA_INIT;
-    struct former_row *formers = NULL;
-    size_t count = 0;
-    enum sg_err err =
-        row->requeued_index == 0 ? SG_NOTFOUND : state_formers(r, row->seq, &a, &formers, &count);
-    while (err == SG_OK && count > 0 && formers[count - 1].trace != trace) {
-        count--;
-    }
-    if (err == SG_OK && count > 0) {
-        take_former(row, &formers[count - 1]);
-    }
-    arena_release(&a);
-    return err == SG_OK && count == 0 ? SG_NOTFOUND : err;
-}
-
-enum sg_err requeue_row_at(struct rows *r, uint64_t index, struct arena *a, struct transfer_row *row)
-{
-    struct former_row *formers = NULL;
-    size_t count = 0;
-    enum sg_err err = row->requeued_index <= index ? SG_OK : state_formers(r, row->seq, a, &formers, &count);
-    if (err == SG_OK && count > 0) {
-        take_former(row, &formers[count - 1]);
-    }
-    return err;
-}
-
-enum sg_err state_member(struct rows *r, uint64_t file, uint64_t seq, struct arena *a,
-                         struct transfer_row *out)
-{
-    enum sg_err err = store_get_transfer(r, seq, a, out);
-    return err == SG_OK ? requeue_row_in(r, file, out) : err;
-}
-
-enum sg_err requeue_forget(struct apply *a, uint64_t file, uint64_t seq)
-{
-    bool is_there = false;
-    enum sg_err err = store_has(a->rows, key_former(seq, file), &is_there);
-    if (err != SG_OK || !is_there) {
-        return err == SG_OK ? SG_NOTFOUND : err;
-    }
-    return store_unmark(a->rows, key_former(seq, file));
-}
-
-/* --- Files that have to do with each other -------------------------------------------------------------- */
-
-static enum sg_err link_count(struct apply *a, uint64_t file, uint64_t other)
-{
-    struct state_key key = key_link(file, other);
-    struct span value;
-    uint8_t count[8];
-    enum sg_err err = rows_get(a->rows, key_span(&key), &value);
-    if (err == SG_OK && value.n != 8) {
-        return store_corrupt(a->rows, &key, "no count of payments between two files");
-    }
-    be64_put(count, err == SG_OK ? be64_get(value.p) + 1 : 1);
-    return err == SG_OK || err == SG_NOTFOUND
-               ? rows_put(a->rows, key_span(&key), span_of(count, sizeof count))
-               : err;
-}
-
-enum sg_err requeue_link(struct apply *a, const struct transfer_row *row, uint64_t file)
-{
-    struct state_key key = key_former(row->seq, 0);
-    struct former_row former;
-    struct kv_cursor c;
-    if (row->requeued_index == 0) {
-        return SG_OK;
-    }
-    rows_cursor(a->rows, &c, key_span(&key));
-    kv_cursor_backwards(&c); /* The newest one: numbers of files ascend. */
-    enum sg_err err = kv_next(&c);
-    err = err == SG_OK ? former_of(a->rows, &c, &former) : err;
-    kv_cursor_release(&c);
-    if (err != SG_OK) {
-        return err == SG_NOTFOUND ? SG_OK : err; /* That file has stood for its retention. */
-    }
-    err = link_count(a, former.file, file);
-    return err == SG_OK ? link_count(a, file, former.file) : err;
-}
-
-enum sg_err state_links(struct rows *r, uint64_t file, struct arena *a, struct file_link **out, size_t *count)
-{
-    struct state_key key = key_number(TABLE_LINKS, file);
-    struct kv_cursor c;
-    enum sg_err err = SG_OK;
-    *out = arena_array(a, LINKS_MAX, sizeof **out);
-    *count = 0;
-    rows_cursor(r, &c, key_span(&key));
-    while (*count < LINKS_MAX && (err = kv_next(&c)) == SG_OK) {
-        struct span at = rows_key(&c);
-        if (at.n != 17 || c.value.n != 8) {
-            err = kv_corrupt(r->kv, KV_STATE, at, "no count of payments between two files");
-            break;
-        }
-        (*out)[(*count)++] = (struct file_link){be64_get(at.p + 9), be64_get(c.value.p)};
-    }
-    kv_cursor_release(&c);
-    return err == SG_NOTFOUND ? SG_OK : err;
-}
 
 /* --- May they go? ---------------------------------------------------------------------------------------- */
 
-/* By the bank's own word, or by what a person says that it has written. Who is wrong here pays twice. */
+/* The rules before LEVEL_STATUS. By the bank's own word, or by what a person says that it has written. Who is wrong here pays twice. */
 static const char *judge_answer(const struct file_row *f, bool is_named, bool is_said)
 {
     const char *told =
@@ -238,21 +76,76 @@ static bool is_told(const struct transfer_row *row)
     return row->returned != 0 || row->reconciled != 0;
 }
 
+/* Who asks for a requeue, for the table of actions. */
+struct requeuer {
+    struct settings settings;
+    struct fact_reader reader;
+    bool is_reported; /* The command itself counts as the report of a rejection. */
+};
+
+static enum sg_err requeuer_init(struct apply *a, struct requeuer *q, bool is_reported)
+{
+    *q = (struct requeuer){.reader = fact_reader_of(a, &q->settings), .is_reported = is_reported};
+    return a->command->level >= LEVEL_STATUS
+               ? state_settings(a->rows, a->command->level, a->arena, &q->settings)
+               : SG_OK;
+}
+
+static const char *requeue_refusal(const struct requeuer *q, const struct payment_facts *facts,
+                                   struct arena *arena)
+{
+    bool is_reported = q->is_reported && payment_status(facts) != PAYMENT_REJECTED;
+    return FAULT_BUG("requeue-unasked") && facts->file.state == FILE_UPLOADED
+               ? NULL
+               : action_refusal(is_reported ? ACTION_REQUEUE_REPORTED : ACTION_REQUEUE, facts, arena);
+}
+
+/* Return why this payment stays in its file, or NULL. */
+static const char *member_refusal(const struct apply *a, const struct requeuer *q, const struct file_row *f,
+                                  const struct transfer_row *row, struct arena *arena)
+{
+    if (a->command->level < LEVEL_STATUS) {
+        return is_told(row) ? "" : NULL;
+    }
+    const struct payment_facts facts = facts_of_member(&q->reader, f, row);
+    return requeue_refusal(q, &facts, arena);
+}
+
+/* Set *why to the reason that the file's payments may not all leave it, or to NULL. */
+static enum sg_err judge_whole(struct apply *a, const struct requeuer *q, const struct file_row *f,
+                               const char **why)
+{
+    struct payment_facts facts;
+    enum sg_err err = facts_of_file(&q->reader, f, &facts);
+    bool is_split = f->state == FILE_UPLOADED && f->answer != FILE_ANSWER_ACKNOWLEDGED &&
+                    (f->answer == FILE_ANSWER_PARTLY || facts.file.is_forwarded);
+    *why = err != SG_OK ? NULL
+           : is_split   ? "the bank has taken payments of it. Name those that it rejected with --entries"
+                        : requeue_refusal(q, &facts, a->arena);
+    return err;
+}
+
 /* Those that a person names must all be there; *left: so many have not gone yet. */
-static enum sg_err judge_named(struct apply *a, const struct file_row *f, size_t *left, const char **why)
+static enum sg_err judge_named(struct apply *a, const struct requeuer *q, const struct file_row *f,
+                               const uint64_t *members, size_t count, size_t *left, const char **why)
 {
     const struct command *c = a->command;
     *left = 0;
-    for (size_t i = 0; i < c->requeue.members_count; i++) {
+    for (size_t i = 0; i < count; i++) {
         struct transfer_row row;
-        enum sg_err err = store_get_transfer(a->rows, c->requeue.members[i], a->arena, &row);
+        enum sg_err err = store_get_transfer(a->rows, members[i], a->arena, &row);
         bool is_in = err == SG_OK && row.file == f->seal.file;
         err = err == SG_OK ? requeue_row_in(a->rows, f->seal.file, &row) : err;
-        if (err == SG_NOTFOUND || (is_in && is_told(&row))) {
+        const char *refusal = is_in ? member_refusal(a, q, f, &row, a->arena) : NULL;
+        if (refusal != NULL && c->level >= LEVEL_STATUS) {
+            *why = arena_printf(a->arena, "payment %" PRIu64 ": %s", members[i], refusal);
+            return SG_OK;
+        }
+        if (err == SG_NOTFOUND || refusal != NULL) {
             *why = arena_printf(a->arena,
                                 err == SG_OK ? "the bank has told of transfer %" PRIu64 ", and has it"
                                              : "transfer %" PRIu64 " is not in it",
-                                c->requeue.members[i]);
+                                members[i]);
             return SG_OK;
         }
         if (err != SG_OK) {
@@ -263,11 +156,29 @@ static enum sg_err judge_named(struct apply *a, const struct file_row *f, size_t
     return SG_OK;
 }
 
+/* A payment that must stay is named at once if it is among those of the first step. Later steps pass over such ones. */
+static enum sg_err judge_all(struct apply *a, struct requeuer *q, const struct file_row *f, const char **why)
+{
+    struct members_row first;
+    struct state_key key = key_number(TABLE_MEMBERS, f->seal.file);
+    size_t left = 0;
+    enum sg_err err = judge_whole(a, q, f, why);
+    q->reader.today = DAY_NONE; /* The file's age counts for all its payments. */
+    if (err != SG_OK || *why != NULL) {
+        return err;
+    }
+    err = store_must(a->rows, &key, store_get_members_at(a->rows, f->seal.file, 0, a->arena, &first));
+    return err == SG_OK
+               ? judge_named(a, q, f, first.seqs,
+                             first.count < REQUEUE_MEMBERS ? first.count : REQUEUE_MEMBERS, &left, why)
+               : err;
+}
+
 /* --- They go ----------------------------------------------------------------------------------------------- */
 
 /* As if it were newly due: who seals the next file dates it. */
-static enum sg_err put_back(struct apply *a, struct file_row *f, uint64_t seq, struct arena *scratch,
-                            struct rates_count *rates)
+static enum sg_err put_back(struct apply *a, const struct requeuer *q, struct file_row *f, uint64_t seq,
+                            struct arena *scratch, struct rates_count *rates)
 {
     struct transfer_row row;
     struct transfer t;
@@ -275,7 +186,8 @@ static enum sg_err put_back(struct apply *a, struct file_row *f, uint64_t seq, s
     struct state_key key = key_number(TABLE_TRANSFERS, seq);
     enum sg_err err = store_must(a->rows, &key, store_get_transfer(a->rows, seq, scratch, &row));
     err = err == SG_OK ? store_content(a->rows, &row, scratch, &t) : err;
-    if (err != SG_OK || row.file != f->seal.file || row.state != TRANSFER_SEALED || is_told(&row)) {
+    if (err != SG_OK || row.file != f->seal.file || row.state != TRANSFER_SEALED ||
+        member_refusal(a, q, f, &row, scratch) != NULL) {
         return err;
     }
     const struct former_row former = {.file = row.file,
@@ -290,6 +202,8 @@ static enum sg_err put_back(struct apply *a, struct file_row *f, uint64_t seq, s
     row.trace = 0;
     row.effective = DAY_NONE;
     row.requeued_index = a->index;
+    row.reconciled = 0;
+    row.answer = FILE_ANSWER_NONE;
     transfer_move(&row, TRANSFER_PENDING);
     counters_move(&a->counters, TRANSFER_SEALED, TRANSFER_PENDING, t.side, t.amount);
     waiting_add(a, row.stream, t.side, t.amount);
@@ -299,13 +213,14 @@ static enum sg_err put_back(struct apply *a, struct file_row *f, uint64_t seq, s
     return err == SG_OK ? store_mark(a->rows, key_number(TABLE_PENDING, seq), SPAN_NONE) : err;
 }
 
-static enum sg_err put_back_all(struct apply *a, struct file_row *f, const uint64_t *seqs, size_t count)
+static enum sg_err put_back_all(struct apply *a, const struct requeuer *q, struct file_row *f,
+                                const uint64_t *seqs, size_t count)
 {
     struct arena scratch = ARENA_INIT;
     struct rates_count rates = {.first = NULL};
     enum sg_err err = SG_OK;
     for (size_t i = 0; err == SG_OK && i < count; i++) {
-        err = put_back(a, f, seqs[i], &scratch, &rates);
+        err = put_back(a, q, f, seqs[i], &scratch, &rates);
         arena_reset(&scratch);
     }
     arena_release(&scratch);
@@ -374,7 +289,7 @@ enum sg_err requeue_is_open(struct rows *r, uint64_t file, bool *is_open)
     return store_has(r, key_number(TABLE_REQUEUES, file), is_open);
 }
 
-static enum sg_err go_on(struct apply *a, struct file_row *f, struct begun *b)
+static enum sg_err go_on(struct apply *a, const struct requeuer *q, struct file_row *f, struct begun *b)
 {
     struct members_row members;
     bool was_owed = file_is_unconfirmed(f);
@@ -388,7 +303,7 @@ static enum sg_err go_on(struct apply *a, struct file_row *f, struct begun *b)
     }
     size_t at = (size_t)(b->place - members.first);
     size_t count = members.count - at < REQUEUE_MEMBERS ? members.count - at : REQUEUE_MEMBERS;
-    err = put_back_all(a, f, members.seqs + at, count);
+    err = put_back_all(a, q, f, members.seqs + at, count);
     err = err == SG_OK ? settle(a, f, was_owed) : err;
     b->place += count;
     if (err != SG_OK || b->place < f->seal.totals.entries) {
@@ -434,17 +349,24 @@ static enum sg_err step(struct apply *a, struct file_row *f)
     if (err == SG_NOTFOUND || (err == SG_OK && b.place != a->command->requeue.from)) {
         return apply_refuse(a, SG_CONFLICT, "the payments of this file have not come to this step");
     }
-    if (err == SG_OK && answer_tells(f)) { /* It has said so meanwhile. The others stay where they are. */
+    struct requeuer q;
+    const char *why = NULL;
+    err = err == SG_OK ? requeuer_init(a, &q, true) : err;
+    q.reader.today = DAY_NONE; /* Its age was judged when it began. */
+    err = err == SG_OK && a->command->level >= LEVEL_STATUS ? judge_whole(a, &q, f, &why) : err;
+    bool is_accepted = a->command->level >= LEVEL_STATUS ? why != NULL : answer_tells(f);
+    if (err == SG_OK && is_accepted) { /* It has said so meanwhile. The others stay where they are. */
         err = store_unmark(a->rows, key_number(TABLE_REQUEUES, f->seal.file));
         return err == SG_OK ? tell(a, f, b.reason, b.by) : err;
     }
-    return err == SG_OK ? go_on(a, f, &b) : err;
+    return err == SG_OK ? go_on(a, &q, f, &b) : err;
 }
 
-static enum sg_err requeue_named(struct apply *a, struct file_row *f, struct span reason, struct span by)
+static enum sg_err requeue_named(struct apply *a, const struct requeuer *q, struct file_row *f,
+                                 struct span reason, struct span by)
 {
     bool was_owed = file_is_unconfirmed(f);
-    enum sg_err err = put_back_all(a, f, a->command->requeue.members, a->command->requeue.members_count);
+    enum sg_err err = put_back_all(a, q, f, a->command->requeue.members, a->command->requeue.members_count);
     err = err == SG_OK ? settle(a, f, was_owed) : err;
     return err == SG_OK ? tell(a, f, reason, by) : err;
 }
@@ -471,8 +393,18 @@ enum sg_err apply_requeue(struct apply *a)
     if (err != SG_OK || is_open || file_is_requeued(&f)) {
         return err == SG_OK ? apply_same(a, "its payments wait for the next file already") : err;
     }
-    const char *why = judge_file(&f, is_named, reason.n > 0);
-    err = why == NULL && is_named ? judge_named(a, &f, &left, &why) : SG_OK;
+    /* Where the bank has rejected the file or a part of it, naming entries says which ones. */
+    bool is_answered =
+        f.answer == FILE_ANSWER_PARTLY || (f.answer == FILE_ANSWER_REJECTED && f.resent.n == 0);
+    struct requeuer q;
+    const char *why =
+        c->level < LEVEL_STATUS || f.totals_of != 0 ? judge_file(&f, is_named, reason.n > 0) : NULL;
+    err = requeuer_init(a, &q, reason.n > 0 || (is_named && is_answered));
+    if (err == SG_OK && why == NULL && is_named) {
+        err = judge_named(a, &q, &f, c->requeue.members, c->requeue.members_count, &left, &why);
+    } else if (err == SG_OK && why == NULL && c->level >= LEVEL_STATUS) {
+        err = judge_all(a, &q, &f, &why);
+    }
     if (err != SG_OK || why != NULL) {
         return err != SG_OK ? err
                             : apply_refuse(a, SG_CONFLICT, "requeue refused: file " SPAN_FMT ": %s",
@@ -480,8 +412,8 @@ enum sg_err apply_requeue(struct apply *a)
     }
     if (is_named) {
         return left == 0 ? apply_same(a, "these wait for the next file already")
-                         : requeue_named(a, &f, reason, by);
+                         : requeue_named(a, &q, &f, reason, by);
     }
     struct begun b = {.place = 0, .by = by, .reason = reason};
-    return go_on(a, &f, &b);
+    return go_on(a, &q, &f, &b);
 }

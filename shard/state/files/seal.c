@@ -8,7 +8,7 @@
 #include "shard/state/families.h"
 #include "shard/state/files/member.h"
 #include "shard/state/files/partner.h"
-#include "shard/state/files/requeue.h"
+#include "shard/state/files/former.h"
 #include "shard/state/inbound/rates.h"
 #include "shard/state/rows/counters.h"
 #include "shard/state/rows/life.h"
@@ -60,11 +60,19 @@ static enum sg_err seal_judge_draft(struct apply *a, struct seal_work *s)
 }
 
 /* This pending transfer stays until the draft has become a file, or is given up. */
-static enum sg_err seal_mark(struct apply *a, const struct seal_work *s, uint64_t seq)
+static enum sg_err seal_mark(struct apply *a, const struct seal_work *s, uint64_t seq, struct arena *scratch)
 {
     uint8_t index[8];
+    struct transfer_row row;
+    struct state_key key = key_number(TABLE_PENDING, seq);
+    bool is_indexed = false;
+    enum sg_err err = store_has(a->rows, key, &is_indexed);
+    if (err == SG_OK && !is_indexed) { /* It is in a block, and needs a row of its own to be in the index. */
+        err = store_must(a->rows, &key, store_get_transfer(a->rows, seq, scratch, &row));
+        err = err == SG_OK ? store_put_transfer(a->rows, &row, &a->scratch) : err;
+    }
     be64_put(index, s->index);
-    return store_mark(a->rows, key_number(TABLE_PENDING, seq), span_of(index, sizeof index));
+    return err == SG_OK ? store_mark(a->rows, key, span_of(index, sizeof index)) : err;
 }
 
 enum sg_err seal_has_marked(struct apply *a, uint64_t seq, struct window_id *window, bool *marked)
@@ -295,7 +303,7 @@ static enum sg_err judge_member(struct apply *a, struct seal_work *s, size_t i, 
     s->same_day_late_count += is_same_day_late(s, m) ? 1 : 0;
     add_member(&s->sum, &m->transfer);
     /* What a half-made file has stays there, whatever becomes of the payment that it is about (cancel.c). */
-    return s->seal->in_steps && transfer_original(&m->transfer).n > 0 ? seal_mark(a, s, m->seq) : SG_OK;
+    return s->seal->in_steps && m->is_conditional ? seal_mark(a, s, m->seq, scratch) : SG_OK;
 }
 
 /* The members from one place up to another: may they be in the file? Adds them to the sums. */
@@ -400,14 +408,15 @@ static enum sg_err seal_member(struct apply *a, const struct seal_work *s, size_
     if (err != SG_OK) {
         return err;
     }
-    if (t.after_prenote.n > 0) {
-        struct transfer_row prenote;
-        err = reversal_original(a->rows, &t, scratch, &prenote);
-        err = err == SG_OK ? requeue_row_at(a->rows, s->index, scratch, &prenote) : err;
+    if (t.after_prenote.n > 0 || t.reverses.n > 0) { /* Date t as when it was judged. */
+        struct transfer_row original;
+        err = reversal_original(a->rows, &t, scratch, &original);
+        err = err == SG_OK ? requeue_row_at(a->rows, s->index, scratch, &original) : err;
         if (err != SG_OK) {
             return err;
         }
-        (void)reversal_is_due(&s->settings, &prenote, &t); /* Dates t as when it was judged. */
+        reversal_date(&s->settings, &original, &t);
+        (void)reversal_is_due(&s->settings, &original, &t);
     }
     waiting_take(a, row.stream, t.side, t.amount);
     row.stream = s->seal->stream; /* Its own may be gone. */

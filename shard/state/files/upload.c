@@ -374,6 +374,7 @@ static enum sg_err apply_to(struct apply *a, struct file_row *f)
     case COMMAND_RETURNS:
     case COMMAND_DECIDE:
     case COMMAND_REQUEUE:
+    case COMMAND_ANSWER:
     case COMMAND_LEVEL:
     case COMMAND_RELEASE:
     case COMMAND_SEAL_STEP:

@@ -30,6 +30,21 @@ enum sg_err answer_refuse(struct apply *a, const struct file_row *f, const char 
         file_is_acknowledged(f) ? "says that it has" : "has told of payments in", SPAN_ARG(f->seal.name));
 }
 
+void answer_note_contradiction(const struct apply *a, struct file_row *f, enum file_answer before)
+{
+    if (a->command->level < LEVEL_STATUS || f->requeued.count == 0) {
+        return;
+    }
+    /* "Partly" agrees with a requeue of named entries, and whatever follows it is about the other entries. */
+    bool agrees = before == FILE_ANSWER_PARTLY ||
+                  (f->answer == FILE_ANSWER_PARTLY && before != FILE_ANSWER_REJECTED && !file_is_requeued(f));
+    if (f->answer == FILE_ANSWER_REJECTED) {
+        f->contradicted_index = 0;
+    } else if (!agrees) {
+        f->contradicted_index = a->index;
+    }
+}
+
 /* --- What people must hear of ----------------------------------------------------------------------- */
 
 static enum sg_err alert(struct apply *a, const struct file_row *f, const char *text, struct span why)
@@ -124,6 +139,7 @@ static enum sg_err answered(struct apply *a, struct file_row *f, const struct co
         arena_printf(a->arena, SPAN_FMT "; " SPAN_FMT, SPAN_ARG(x->why), SPAN_ARG(f->answer_why));
     f->answer_why = apply_text(a, before == FILE_ANSWER_PARTLY ? span_str(both) : x->why, REASON_SIZE_MAX);
     f->answer_inbound = inbound;
+    answer_note_contradiction(a, f, before);
     const struct event_field fields[] = {event_text("answer", file_answer_name(f->answer)),
                                          event_span("reason", f->answer_why),
                                          event_number("inbound", inbound), event_number("line", x->line)};

@@ -21,5 +21,7 @@ void answer_forget(struct file_row *f);
 bool answer_tells(const struct file_row *f);
 /* Whoever gives up what the bank has may pay it twice. */
 enum sg_err answer_refuse(struct apply *a, const struct file_row *f, const char *what);
+/* f has a new answer. If that contradicts a requeue, the payments that left f stop (transfers/recheck.h). */
+void answer_note_contradiction(const struct apply *a, struct file_row *f, enum file_answer before);
 
 #endif

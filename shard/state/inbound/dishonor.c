@@ -7,9 +7,10 @@
 #include "shard/ach/calendar/calendar.h"
 #include "shard/ach/build/dishonor.h"
 #include "shard/ach/format/records.h"
-#include "shard/state/files/requeue.h"
+#include "shard/state/files/former.h"
 #include "shard/state/inbound/returns.h"
 #include "shard/state/rows/store.h"
+#include "shard/state/transfers/facts.h"
 
 #define DAY_MS 86400000
 
@@ -105,7 +106,28 @@ enum sg_err dishonor_judge(struct apply *a, const struct settings *s, const stru
     } else {
         *why = time_fault(a, s, item);
     }
+    if (err != SG_OK || *why != NULL || a->command->level < LEVEL_STATUS) {
+        return err;
+    }
+    const struct fact_reader r = fact_reader_of(a, s);
+    err = facts_refuse_dishonor(&r, item, why);
+    *why = *why != NULL ? arena_printf(a->arena, "cannot dishonor this payment's return: %s", *why) : NULL;
     return err;
+}
+
+static enum sg_err note_with_payment(struct apply *a, const struct item_row *item, uint64_t seq)
+{
+    struct transfer_row row;
+    if (a->command->level < LEVEL_STATUS || !item_dishonor_restores_payment(item)) {
+        return SG_OK;
+    }
+    enum sg_err err = store_get_transfer(a->rows, item->item.seq, a->arena, &row);
+    if (err != SG_OK) {
+        return err == SG_NOTFOUND ? SG_OK : err;
+    }
+    row.dishonored_by = seq;
+    row.is_contested = false;
+    return store_put_transfer(a->rows, &row, &a->scratch);
 }
 
 enum sg_err dishonor_store(struct apply *a, struct item_row *item, uint64_t seq)
@@ -114,6 +136,7 @@ enum sg_err dishonor_store(struct apply *a, struct item_row *item, uint64_t seq)
     be64_put(value, seq);
     item->dishonored_by = seq;
     enum sg_err err = items_put(a, item);
+    err = err == SG_OK ? note_with_payment(a, item, seq) : err;
     return err == SG_OK && is_contest(item)
                ? store_mark(a->rows, key_contest(&item->item), span_of(value, sizeof value))
                : err;
@@ -182,6 +205,25 @@ static void name_answer(const struct item_row *item, struct arena *a, struct tra
                                                                item->number, item->dishonored_by));
 }
 
+/* The code may be encrypted in the log, so the leader checks it. SG_INVALID: why says which fact rules it out. */
+static enum sg_err check_code(struct rows *r, const struct item_row *item, const struct transfer *payment,
+                              struct span code, struct arena *a, char *why, size_t why_size)
+{
+    struct settings s;
+    struct transfer_row row;
+    struct payment_facts f;
+    const struct fact_reader reader = {.rows = r, .settings = &s, .today = DAY_NONE, .arena = a};
+    enum sg_err err = state_settings(r, 0, a, &s);
+    if (err != SG_OK || s.level < LEVEL_STATUS) {
+        return err;
+    }
+    err = store_get_transfer(r, item->item.seq, a, &row);
+    err = err == SG_OK ? facts_of_payment(&reader, &row, &f) : err;
+    const char *refusal =
+        err == SG_OK ? action_dishonor_code_refusal(code, item, &f, payment->reverses.n > 0) : NULL;
+    return refusal != NULL ? fail(why, why_size, refusal) : err;
+}
+
 enum sg_err state_dishonor(struct rows *r, uint64_t number, struct span code, struct span text,
                            struct arena *a, struct transfer *out, char *why, size_t why_size)
 {
@@ -211,6 +253,7 @@ enum sg_err state_dishonor(struct rows *r, uint64_t number, struct span code, st
         return fail(why, why_size, "the bytes of its inbound file are gone: have your bank dishonor it");
     }
     err = err == SG_OK ? find_answer(r, &item, a, out) : err;
+    err = err == SG_OK ? check_code(r, &item, &payment, code, a, why, why_size) : err;
     if (err == SG_OK) {
         uint8_t entry[ACH_RECORD_SIZE];
         (void)take_record(span_bytes(&records), entry);

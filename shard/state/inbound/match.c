@@ -6,11 +6,9 @@
 #include "shard/ach/rules/validate.h"
 #include "shard/state/rows/counters.h"
 #include "shard/state/transfers/receiver.h"
-#include "shard/state/files/requeue.h"
+#include "shard/state/files/former.h"
 #include "shard/state/files/seal.h"
 
-#define RETURN_BANKING_DAYS 2 /* That the receiving bank has, from settlement on. */
-#define RETURN_LONG_DAYS 60   /* The same where the receiver must object first. */
 #define DAY_MS 86400000
 
 enum sg_err match_begin(struct matching *m, struct apply *a, uint64_t inbound, struct span name)
@@ -216,6 +214,15 @@ static enum sg_err reconciled(struct matching *m, struct transfer_row *row)
                                     event_number("inbound", m->inbound)));
 }
 
+static enum sg_err contested(struct matching *m, struct transfer_row *row)
+{
+    if (m->a->command->level < LEVEL_STATUS) {
+        return SG_OK;
+    }
+    row->is_contested = true;
+    return store_put_transfer(m->a->rows, row, &m->a->scratch);
+}
+
 /* It is this payment's. */
 static enum sg_err act(struct matching *m, const struct command_item *i, uint64_t number,
                        struct transfer_row *row, const struct transfer *t, enum item_fault *fault)
@@ -227,8 +234,10 @@ static enum sg_err act(struct matching *m, const struct command_item *i, uint64_
         return changed(m, i, number, row, t);
     case ITEM_ENTRY:
         return reconciled(m, row);
-    case ITEM_DISHONORED:
     case ITEM_CONTESTED:
+        *fault = ITEM_FAULT_PERSON;
+        return contested(m, row);
+    case ITEM_DISHONORED:
     case ITEM_CHANGE_REFUSED:
     case ITEM_PASSED:
         *fault = ITEM_FAULT_PERSON;
@@ -249,6 +258,16 @@ static enum sg_err judge_twin(const struct matching *m, const struct command_ite
     enum sg_err err = is_doubtful ? requeue_row_of_trace(m->a->rows, row.trace, &row) : SG_NOTFOUND;
     *fault = err == SG_OK ? ITEM_FAULT_REQUEUED : *fault;
     return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+static void note_told(struct matching *m, const struct command_item *i)
+{
+    struct file_row *f = &m->file;
+    bool is_only_echoed =
+        m->a->command->level >= LEVEL_STATUS && i->kind == ITEM_ENTRY && (!f->is_told || f->is_only_echoed);
+    m->has_changed = m->has_changed || !f->is_told || f->is_only_echoed != is_only_echoed;
+    f->is_told = true;
+    f->is_only_echoed = is_only_echoed;
 }
 
 enum sg_err match_item(struct matching *m, const struct command_item *i, uint64_t number,
@@ -283,9 +302,8 @@ enum sg_err match_item(struct matching *m, const struct command_item *i, uint64_
     if (*fault == ITEM_FAULT_NONE && !is_former && forgiven == MATCH_STRICT) {
         err = judge_twin(m, i, row, fault);
     }
-    if (*fault != ITEM_FAULT_UNKNOWN && forgiven == MATCH_STRICT && !m->file.is_told) {
-        m->file.is_told = true; /* Whatever else is wrong: who knows its trace number has the file. */
-        m->has_changed = true;
+    if (*fault != ITEM_FAULT_UNKNOWN && forgiven == MATCH_STRICT) {
+        note_told(m, i); /* Whatever else is wrong: who knows its trace number has the file. */
     }
     if (err == SG_OK && *fault == ITEM_FAULT_NONE && i->kind == ITEM_RETURN && forgiven == MATCH_STRICT) {
         err = is_reversed(m, &row, &is_back);

@@ -246,6 +246,15 @@ enum sg_err receiver_shut(struct apply *a, const struct settings *s, const struc
     return err == SG_OK ? put_account(a, &r, r.is_known, r.last_count) : err;
 }
 
+enum sg_err receiver_blocked_by(struct rows *rows, const struct transfer_row *row, uint64_t *item)
+{
+    struct apply reading = {.rows = rows};
+    struct receivers r;
+    enum sg_err err = take_account(row, &r) ? get_account(&reading, &r) : SG_OK;
+    *item = r.shut_by;
+    return err;
+}
+
 enum sg_err receiver_open(struct apply *a, const struct transfer_row *row, bool *was)
 {
     struct receivers r;

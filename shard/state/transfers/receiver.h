@@ -42,6 +42,8 @@ MUST_USE enum sg_err receiver_decided(struct apply *a, const struct transfer_row
 /* This payment came back, with that item: if its code is one of refuse_after, no other to its account is accepted. */
 MUST_USE enum sg_err receiver_shut(struct apply *a, const struct settings *s, const struct transfer_row *row,
                                    struct span code, uint64_t item);
+/* Set *item to the return that blocks this payment's account, or to 0. */
+MUST_USE enum sg_err receiver_blocked_by(struct rows *rows, const struct transfer_row *row, uint64_t *item);
 /* Until here. *was: it was so, by this payment. */
 MUST_USE enum sg_err receiver_open(struct apply *a, const struct transfer_row *row, bool *was);
 /* This payment is encrypted from here on, and print was made with a key; empty: there is none. The row gets it, and an

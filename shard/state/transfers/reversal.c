@@ -9,6 +9,7 @@
 #include "shard/ach/format/reason.h"
 #include "shard/ach/format/text.h"
 #include "shard/state/inbound/returns.h"
+#include "shard/state/transfers/facts.h"
 
 #define NOBODY "no payment of this id was accepted for this routing number"
 
@@ -159,6 +160,12 @@ static enum sg_err take_correction(struct rows *r, const struct transfer_row *ro
     if (err == SG_OK && ach_inbound_next(&reader, &data, true, &item) && item.kind == ITEM_CHANGE) {
         struct ach_correction c = ach_correct(item.reason, item.text);
         correct(original, &c, a);
+        if (c.is_unreadable) {
+            rejection_add(out, FIELD_CORRECTS,
+                          "corrects: the corrected data of its NOC cannot be read safely. Ask the bank "
+                          "or the receiver, and submit a new payment with all its fields");
+            err = SG_INVALID;
+        }
     } else if (err == SG_OK || err == SG_NOTFOUND) {
         rejection_add(out, FIELD_CORRECTS, "corrects: %s",
                       row->changed == 0
@@ -401,15 +408,6 @@ static enum sg_err corrected_fault(struct apply *a, const struct transfer_row *r
     return err;
 }
 
-static bool reads_returns(const struct shard_settings *s)
-{
-    bool reads = false;
-    for (size_t i = 0; i < s->inbound_count; i++) {
-        reads = reads || s->inbound[i].kind == INBOUND_AUTO || s->inbound[i].kind == INBOUND_RETURNS;
-    }
-    return reads;
-}
-
 /* May the debit that came back as this item be tried again? */
 static enum sg_err code_fault(struct apply *a, uint64_t returned, const char *subject, const char **why)
 {
@@ -440,7 +438,7 @@ static enum sg_err retry_fault(struct apply *a, const struct settings *s, const 
             err = err == SG_NOTFOUND ? SG_OK : err;
         } else if (before.returned != 0) {
             err = code_fault(a, before.returned, subject, why);
-        } else if (reads_returns(&s->shard)) {
+        } else if (shard_fetches_returns(&s->shard)) {
             *why = arena_printf(
                 a->arena,
                 "no return of %s has come, so the receiver would pay twice: bring the bank's return file "
@@ -472,6 +470,20 @@ static enum sg_err returned_fault(struct apply *a, const struct settings *s, con
     return SG_OK;
 }
 
+/* From LEVEL_STATUS on this takes the place of way_fault(), returned_fault() and twice_fault(). */
+static enum sg_err status_fault(struct apply *a, const struct settings *s, const struct transfer *t,
+                                const struct transfer_row *row, const char **why)
+{
+    const struct fact_reader r = fact_reader_of(a, s);
+    struct payment_facts f;
+    enum sg_err err = facts_of_payment(&r, row, &f);
+    enum payment_action action = is_reversal(t) ? ACTION_REVERSE
+                                 : is_retry(t)  ? ACTION_RETRY
+                                                : ACTION_CORRECT;
+    *why = err == SG_OK ? action_refusal(action, &f, a->arena) : NULL;
+    return err;
+}
+
 enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct reversal_past *past,
                            const struct transfer *t, struct transfer_row *row, enum transfer_field *field,
                            const char **why)
@@ -496,7 +508,12 @@ enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct rev
     if (err != SG_OK) {
         return err;
     }
-    const char *fault = way_fault(t, row, &file);
+    bool is_by_status = a->command->level >= LEVEL_STATUS && t->after_prenote.n == 0;
+    const char *fault = is_by_status ? NULL : way_fault(t, row, &file);
+    err = is_by_status ? status_fault(a, s, t, row, &fault) : SG_OK;
+    if (err != SG_OK) {
+        return err;
+    }
     if (a->command->level >= LEVEL_AS_SENT && file.level < LEVEL_WRITTEN) {
         accept_spelling(t, &original);
     }
@@ -507,7 +524,7 @@ enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct rev
         return SG_OK;
     }
     if (is_correction(t)) {
-        err = fault == NULL && *why == NULL ? returned_fault(a, s, t, row, &fault) : SG_OK;
+        err = fault == NULL && *why == NULL && !is_by_status ? returned_fault(a, s, t, row, &fault) : SG_OK;
         *why = fault != NULL ? arena_printf(a->arena, "corrects: %s", fault) : *why;
         return err;
     }
@@ -517,11 +534,9 @@ enum sg_err reversal_judge(struct apply *a, const struct settings *s, struct rev
     if (fault == NULL && *why == NULL) {
         err = company_fault(a, s, past, &file, t, &fault);
     }
-    if (err == SG_OK && fault == NULL && *why == NULL) {
+    if (err == SG_OK && fault == NULL && *why == NULL && !is_by_status) {
         err = returned_fault(a, s, t, row, &fault);
-    }
-    if (err == SG_OK && fault == NULL && *why == NULL) {
-        err = twice_fault(a, t, row, &fault);
+        err = err == SG_OK && fault == NULL ? twice_fault(a, t, row, &fault) : err;
     }
     *why = fault != NULL ? arena_printf(a->arena, "%s: %s", transfer_original_key(t), fault) : *why;
     return err;
@@ -576,12 +591,21 @@ enum sg_err reversal_original(struct rows *r, const struct transfer *t, struct a
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
+void reversal_date(const struct settings *s, const struct transfer_row *original, struct transfer *t)
+{
+    if (s->level >= LEVEL_STATUS && is_reversal(t) && t->effective_date.n < original->effective.n &&
+        !FAULT_BUG("reversed-early")) {
+        t->effective_date = original->effective;
+    }
+}
+
 bool reversal_is_due(const struct settings *s, const struct transfer_row *original, struct transfer *t)
 {
     uint32_t days = s->shard.prenote_wait_days == 0 ? PRENOTE_WAIT_DAYS : s->shard.prenote_wait_days;
     if (transfer_waits(original->state)) {
         return false;
     }
+    reversal_date(s, original, t);
     /* One whose file was abandoned keeps its day: a file that is sealed in steps asks twice. */
     if (t->after_prenote.n == 0 || FAULT_BUG("prenote-in-vain") ||
         (original->state == TRANSFER_CANCELLED && original->file == 0)) {

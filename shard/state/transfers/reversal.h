@@ -46,6 +46,8 @@ MUST_USE enum sg_err reversal_store(struct apply *a, const struct transfer *t, s
  * had that it has nothing; sent again, it can be abandoned after all. */
 MUST_USE enum sg_err reversal_original(struct rows *r, const struct transfer *t, struct arena *a,
                                        struct transfer_row *out);
+/* A reversal is not dated before its original. */
+void reversal_date(const struct settings *s, const struct transfer_row *original, struct transfer *t);
 /* Is its original where it has to be? Behind a prenote, t is then not dated before the days have passed. */
 bool reversal_is_due(const struct settings *s, const struct transfer_row *original, struct transfer *t);
 

@@ -5,6 +5,7 @@
 #include "shard/state/rows/counters.h"
 #include "shard/state/inbound/dishonor.h"
 #include "shard/state/transfers/exposure.h"
+#include "shard/state/transfers/facts.h"
 #include "shard/state/transfers/receiver.h"
 #include "shard/state/transfers/reversal.h"
 #include "shard/state/rows/tag.h"
@@ -69,6 +70,24 @@ static void answer_held(struct apply *a, struct submit_result *result, struct sp
         SPAN_ARG(why)));
 }
 
+/* Only a payment that is known to be unpaid gets the advice to use a new id. */
+static enum sg_err answer_status(struct apply *a, const struct transfer_row *row,
+                                 struct submit_result *result, bool *is_unknown)
+{
+    struct settings s = {.version = 0};
+    struct payment_facts f;
+    const struct fact_reader r = fact_reader_of(a, &s);
+    enum sg_err err = state_settings(a->rows, a->command->level, a->arena, &s);
+    err = err == SG_OK ? facts_of_payment(&r, row, &f) : err;
+    *is_unknown = err == SG_OK && payment_status(&f) == PAYMENT_UNKNOWN;
+    if (*is_unknown) {
+        result->reason =
+            span_str("it was canceled here, but the bank says that it has a file with it, so it may be paid. "
+                     "Ask the bank before you pay it again");
+    }
+    return err;
+}
+
 /* What became of the first one, when that is not a payment. The transfers of a file
  * that was abandoned are cancelled, and still say which file it was. */
 static enum sg_err answer_folded(struct apply *a, const struct fold_row *fold, struct submit_result *result)
@@ -80,7 +99,12 @@ static enum sg_err answer_folded(struct apply *a, const struct fold_row *fold, s
     enum sg_err err = fold->seq == 0
                           ? SG_OK
                           : store_must(a->rows, &key, store_get_transfer(a->rows, fold->seq, a->arena, &row));
-    if (err == SG_OK && row.state == TRANSFER_CANCELLED && !FAULT_BUG("cancelled-is-paid")) {
+    bool is_unknown = false;
+    if (err == SG_OK && row.state == TRANSFER_CANCELLED && row.file + row.requeued_index != 0 &&
+        a->command->level >= LEVEL_STATUS) {
+        err = answer_status(a, &row, result, &is_unknown);
+    }
+    if (err == SG_OK && row.state == TRANSFER_CANCELLED && !is_unknown && !FAULT_BUG("cancelled-is-paid")) {
         result->refused = row.refused;
         answer_unpaid(a, fold, result, row.file != 0 ? SUBMIT_STATE_ABANDONED : SUBMIT_STATE_CANCELLED);
     } else if (err == SG_OK && transfer_is_kept(row.state)) {

@@ -113,6 +113,7 @@ static const struct column overdue[] = {
 static const struct column transfers[] = {
     {"ID", "id", CELL_ID},
     {"STATE", "state", CELL_TEXT},
+    {"STATUS", "status", CELL_TEXT},
     {"SIDE", "side", CELL_TEXT},
     {"AMOUNT", "amount", CELL_CENTS},
     {"SEC", "sec", CELL_TEXT},

@@ -40,7 +40,7 @@ struct view {
 
 /* What a request asks a view for; the spans are the request's. */
 struct view_args {
-    struct span id, file, state, date;
+    struct span id, file, state, status, date;
     struct span by, verb, since;     /* Of the audit trail. */
     struct span name, amount, trace; /* transfers find. */
     uint64_t from, to;
@@ -66,7 +66,7 @@ json_t *view_transfer(struct view *v, struct span id);
  * and "more" whether there is one; a page may have fewer rows than asked for, or none. */
 
 /* transfers list: {"v":1,"transfers":[...],"next":SEQ,"more":BOOL}; state may be empty. */
-json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state);
+json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state, struct span status);
 /* transfers find: as the list, newest first; what is asked for must all be so: a part of the receiver's name,
  * an amount ("12.50"), a trace number (its last seven digits or all 15), the day of acceptance. */
 json_t *view_find(struct view *v, const struct view_args *args);

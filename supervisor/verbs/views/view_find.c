@@ -71,14 +71,17 @@ static enum sg_err narrow(struct view *v, int64_t from_ms, int64_t until_ms, str
 static enum sg_err add_rows(struct view *v, struct page *page, const struct transfer_query *q, json_t *list)
 {
     struct arena a = ARENA_INIT;
+    struct payment_viewer viewer = {.arena = &a};
     struct transfer_row *rows = NULL;
     size_t count = 0;
     enum sg_err err = state_transfers_find(v->rows, page, q, &a, &rows, &count);
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         struct transfer t;
+        json_t *o = NULL;
         err = view_content(v, &rows[i], &a, &t);
+        err = err == SG_OK ? view_payment(v, &viewer, &rows[i], &t, PAYMENT_NONE, &o) : err;
         if (err == SG_OK) {
-            view_append(list, view_transfer_row(v, &rows[i], &t));
+            view_append(list, o);
         }
     }
     arena_release(&a);

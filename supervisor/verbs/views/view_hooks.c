@@ -63,7 +63,8 @@ json_t *view_question(const struct transfer *t, uint64_t seq, uint64_t index, in
                                      .effective = DAY_NONE,
                                      .held_index = index,
                                      .held_why = span_str(HELD_FOR_SCREENING)};
-    return view_transfer_row(&all, &row, t);
+    return view_transfer_row(&all, &row, t,
+                             &(struct payment_report){.status = PAYMENT_HELD, .returnable_until = DAY_NONE});
 }
 
 /* Rows follow the settings: each has its own. Without any it would hear of everything. */

@@ -7,7 +7,7 @@
 #include "supervisor/verbs/views/view_parts.h"
 
 static enum sg_err add_member(struct view *v, struct batch_starts starts, uint64_t number, uint64_t seq,
-                              json_t *list, size_t *size)
+                              struct payment_viewer *viewer, json_t *list, size_t *size)
 {
     struct arena a = ARENA_INIT;
     struct transfer_row row;
@@ -18,9 +18,10 @@ static enum sg_err add_member(struct view *v, struct batch_starts starts, uint64
     /* One that went into another file since had its own trace number here. */
     struct transfer_row here = row;
     err = err == SG_OK ? state_member(v->rows, number, seq, &a, &here) : err;
+    json_t *o = NULL;
+    err = err == SG_OK ? view_payment(v, viewer, &row, &t, PAYMENT_NONE, &o) : err;
     if (err == SG_OK) {
         const struct batch_start *batch = view_batch_of(starts, here.trace, &trace);
-        json_t *o = view_transfer_row(v, &row, &t);
         view_add(o, "batch", batch == NULL ? json_null() : json_integer(batch->number));
         view_add(o, "trace_number", batch == NULL ? json_null() : view_trace_number(trace));
         view_append(list, o);
@@ -33,6 +34,7 @@ static enum sg_err add_member(struct view *v, struct batch_starts starts, uint64
 json_t *view_members(struct view *v, struct span name, uint64_t after)
 {
     struct arena a = ARENA_INIT;
+    struct payment_viewer viewer = {.arena = &a};
     struct file_row f;
     uint64_t *members = NULL;
     size_t count = 0;
@@ -56,7 +58,7 @@ json_t *view_members(struct view *v, struct span name, uint64_t after)
             if (err != SG_OK || count == 0) {
                 break;
             }
-            err = add_member(v, starts, f.seal.file, *members++, list, &size);
+            err = add_member(v, starts, f.seal.file, *members++, &viewer, list, &size);
             count--;
             i++;
         }

@@ -3,6 +3,7 @@
 #define SUPERVISOR_VERBS_VIEWS_VIEW_PARTS_H
 
 #include "shard/ach/build/name.h"
+#include "shard/state/transfers/recheck.h"
 #include "supervisor/base/batch_cache.h"
 #include "supervisor/verbs/views/view.h"
 
@@ -25,7 +26,21 @@ json_t *view_file_row(struct view *v, const struct file_row *f);
 MUST_USE enum sg_err view_content(const struct view *v, const struct transfer_row *row, struct arena *a,
                                   struct transfer *t);
 /* A transfer as the list shows it. */
-json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, const struct transfer *t);
+json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, const struct transfer *t,
+                          const struct payment_report *report);
+/* What the statuses of one list's payments are read with. Begin with arena alone. */
+struct payment_viewer {
+    struct arena *arena;
+    struct settings *settings;
+    struct day today;
+};
+/* The same with the status that the rows give. *out is NULL if that is not only, unless only is PAYMENT_NONE. */
+MUST_USE enum sg_err view_payment(const struct view *v, struct payment_viewer *p,
+                                  const struct transfer_row *row, const struct transfer *t,
+                                  enum payment_status only, json_t **out);
+/* NULL with v->err. */
+json_t *view_one_payment(struct view *v, const struct transfer_row *row, const struct transfer *t,
+                         struct arena *a);
 /* By its id; false with v->err. */
 bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct transfer_row *row,
                         struct transfer *t);

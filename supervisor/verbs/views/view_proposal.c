@@ -7,22 +7,22 @@
 #include "supervisor/verbs/views/view_parts.h"
 
 /* The bank may have taken the others: so which they are is what somebody approves. */
-static void say_requeue(const struct view *v, const struct command *c, struct arena *a, struct bytes *words)
+static void say_payments(const struct view *v, uint64_t file, const uint64_t *members, size_t count,
+                         struct arena *a, struct bytes *words)
 {
-    bytes_printf(words, "file %llu: %s", (unsigned long long)c->requeue.file,
-                 c->requeue.members_count > 0 ? "of its payments only" : "all payments");
-    for (size_t i = 0; i < c->requeue.members_count; i++) {
+    bytes_printf(words, "file %llu: %s", (unsigned long long)file,
+                 count > 0 ? "of its payments only" : "all payments");
+    for (size_t i = 0; i < count; i++) {
         struct transfer_row row;
         struct transfer t;
         bytes_printf(words, i == 0 ? " " : ", ");
-        if (state_transfer_by_seq(v->rows, c->requeue.members[i], a, &row) == SG_OK &&
+        if (state_transfer_by_seq(v->rows, members[i], a, &row) == SG_OK &&
             transfer_decode(row.encoded, a, &t) == SG_OK) {
             bytes_append_span(words, t.id);
         } else {
             bytes_printf(words, "one that can't be read here");
         }
     }
-    bytes_printf(words, " go with the next file");
 }
 
 /* What would be done, in words: the numbers that whoever approves must compare. Ids and reasons are as
@@ -69,8 +69,14 @@ static json_t *act_text(const struct view *v, const struct proposal_row *p)
             bytes_printf(&words, ", to be read as %s", inbound_kind_name(c.inbound.kind));
         }
     } else if (c.kind == COMMAND_REQUEUE) {
-        say_requeue(v, &c, &a, &words);
+        say_payments(v, c.requeue.file, c.requeue.members, c.requeue.members_count, &a, &words);
+        bytes_printf(&words, " go with the next file");
         reason = c.requeue.reason;
+    } else if (c.kind == COMMAND_ANSWER) {
+        say_payments(v, c.answer.file, c.answer.members, c.answer.members_count, &a, &words);
+        bytes_printf(&words, " count as %s",
+                     c.answer.answer == FILE_ANSWER_REJECTED ? "rejected" : "accepted");
+        reason = c.answer.reason;
     } else {
         bytes_printf(&words, "file %llu%s", (unsigned long long)c.file.file,
                      c.kind != COMMAND_RESOLVE ? ""

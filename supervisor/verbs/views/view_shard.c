@@ -95,6 +95,7 @@ static const char *const command_names[COMMAND_KINDS] = {
     [COMMAND_RETURNS] = "returns",
     [COMMAND_DECIDE] = "decide",
     [COMMAND_REQUEUE] = "requeue",
+    [COMMAND_ANSWER] = "answer",
 };
 
 /* About what came from the bank. */
@@ -102,6 +103,10 @@ static json_t *answer_summary(const struct command *c)
 {
     if (c->kind == COMMAND_DECIDE) {
         return json_sprintf("item %llu", (unsigned long long)c->decide.item);
+    }
+    if (c->kind == COMMAND_ANSWER) {
+        return json_sprintf("file %llu %s", (unsigned long long)c->answer.file,
+                            file_answer_name(c->answer.answer));
     }
     if (c->kind == COMMAND_REQUEUE) {
         return json_sprintf("file %llu from %llu", (unsigned long long)c->requeue.file,
@@ -128,6 +133,12 @@ static json_t *hold_summary(bool is_shard, uint64_t file, const char *window)
 {
     return file != 0 ? json_sprintf("file %llu", (unsigned long long)file)
                      : view_text(span_str(is_shard ? "shard" : window));
+}
+
+static json_t *hook_summary(const struct command *c)
+{
+    return json_sprintf("%.*s to event %llu", (int)c->hook.name.n, (const char *)c->hook.name.p,
+                        (unsigned long long)c->hook.to);
 }
 
 static json_t *command_summary(const struct command *c)
@@ -168,14 +179,14 @@ static json_t *command_summary(const struct command *c)
     case COMMAND_SUSPEND:
         return hold_summary(c->suspend.shard, c->suspend.file, c->suspend.window);
     case COMMAND_HOOK:
-        return json_sprintf("%.*s to event %llu", (int)c->hook.name.n, (const char *)c->hook.name.p,
-                            (unsigned long long)c->hook.to);
+        return hook_summary(c);
     case COMMAND_QUARANTINE:
         return json_sprintf("%zu transfers of %s", c->quarantine.misfits_count, c->quarantine.window.name);
     case COMMAND_INBOUND:
     case COMMAND_RETURNS:
     case COMMAND_DECIDE:
     case COMMAND_REQUEUE:
+    case COMMAND_ANSWER:
         return answer_summary(c);
     case COMMAND_SEAL_STEP:
         return json_sprintf("file %llu from %u", (unsigned long long)c->seal_step.file, c->seal_step.from);

@@ -38,7 +38,7 @@ static bool view_of_transfer(struct view *v, const struct view_args *a, struct v
 
 static bool view_of_transfers(struct view *v, const struct view_args *a, struct view_answer *out)
 {
-    return answered(out, view_transfers(v, a->from, a->state));
+    return answered(out, view_transfers(v, a->from, a->state, a->status));
 }
 
 static bool view_of_find(struct view *v, const struct view_args *a, struct view_answer *out)
@@ -220,6 +220,7 @@ struct view_args view_args_of(const struct request *r)
     return (struct view_args){.id = request_arg(r, "id"),
                               .file = request_arg(r, "file"),
                               .state = request_arg(r, "state"),
+                              .status = request_arg(r, "status"),
                               .date = request_arg(r, "date"),
                               .name = request_arg(r, "name"),
                               .amount = request_arg(r, "amount"),

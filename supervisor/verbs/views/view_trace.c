@@ -207,9 +207,9 @@ json_t *view_trace(struct view *v, struct span id)
     enum sg_err err = SG_OK;
     json_t *o = NULL;
 
-    if (view_transfer_find(v, id, &a, &row, &t)) {
+    o = view_transfer_find(v, id, &a, &row, &t) ? view_one_payment(v, &row, &t, &a) : NULL;
+    if (o != NULL) {
         json_t *steps = json_array();
-        o = view_transfer_row(v, &row, &t);
         view_add(o, "v", json_integer(1));
         step(steps, "accepted", row.accepted_ms, row.index, span_str("durable on a quorum and applied"));
         err = add_holds(v, steps, &row, t.id, &seen);

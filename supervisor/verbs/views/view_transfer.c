@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "proto/transfer_field.h"
+#include "shard/ach/calendar/zone.h"
 #include "supervisor/base/shell.h"
 #include "supervisor/verbs/views/view_parts.h"
 #include "proto/traceparent.h"
@@ -117,10 +118,14 @@ static void add_later(const struct view *v, json_t *o, const struct transfer_row
 {
     json_t *reversal = later_id(v, row->reversed_by);
     json_t *correction = later_id(v, row->corrected_by);
+    json_t *dishonor = later_id(v, row->dishonored_by);
     json_t *retries = json_array();
 
     if (reversal != NULL) {
         view_add(o, "reversed_by", reversal);
+    }
+    if (dishonor != NULL) {
+        view_add(o, "dishonored_by", dishonor);
     }
     if (correction != NULL) {
         view_add(o, "corrected_by", correction);
@@ -138,7 +143,8 @@ static void add_later(const struct view *v, json_t *o, const struct transfer_row
     }
 }
 
-json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, const struct transfer *t)
+json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, const struct transfer *t,
+                          const struct payment_report *report)
 {
     char aba[ABA_TEXT_SIZE];
     char day[DAY_TEXT_SIZE];
@@ -147,6 +153,13 @@ json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, 
     view_add(o, "id", view_text(t->id));
     view_add(o, "routing_number", json_string(aba_text(t->routing_number, aba)));
     view_add(o, "state", json_string(transfer_state_text(row, t)));
+    view_add(o, "status", json_string(payment_status_name(report->status)));
+    if (report->why != NULL) {
+        view_add(o, "status_why", view_text(span_str(report->why)));
+    }
+    if (!day_is_none(report->returnable_until)) {
+        view_add(o, "returnable_until", json_string(day_text(report->returnable_until, day)));
+    }
     view_add(o, "seq", view_number(row->seq));
     view_add(o, "index", view_number(row->index));
     view_add(o, "accepted_at", view_time(row->accepted_ms));
@@ -181,6 +194,40 @@ json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, 
     add_later(v, o, row);
     view_came_back(v, o, row);
     view_former_files(v, o, row);
+    return o;
+}
+
+enum sg_err view_payment(const struct view *v, struct payment_viewer *p, const struct transfer_row *row,
+                         const struct transfer *t, enum payment_status only, json_t **out)
+{
+    struct arena a = ARENA_INIT;
+    struct payment_report report;
+    enum sg_err err = SG_OK;
+    *out = NULL;
+    if (p->settings == NULL) {
+        p->settings = arena_alloc(p->arena, sizeof *p->settings);
+        err = state_settings(v->rows, 0, p->arena, p->settings);
+        const struct zone *zone =
+            err != SG_OK || v->zone == NULL ? NULL : v->zone(v->zone_impl, p->settings->shard.zone);
+        p->today = zone == NULL || v->now_ms == 0 ? DAY_NONE : zone_local(zone, v->now_ms).day;
+    }
+    const struct fact_reader r = {.rows = v->rows, .settings = p->settings, .today = p->today, .arena = &a};
+    err = err == SG_OK ? recheck_report(&r, row, t, &report) : err;
+    if (err == SG_OK && (only == PAYMENT_NONE || only == report.status)) {
+        *out = view_transfer_row(v, row, t, &report);
+    }
+    arena_release(&a);
+    return err;
+}
+
+json_t *view_one_payment(struct view *v, const struct transfer_row *row, const struct transfer *t,
+                         struct arena *a)
+{
+    json_t *o = NULL;
+    enum sg_err err = view_payment(v, &(struct payment_viewer){.arena = a}, row, t, PAYMENT_NONE, &o);
+    if (err != SG_OK) {
+        (void)view_fail(v, err, "the payment's status cannot be read");
+    }
     return o;
 }
 
@@ -289,7 +336,9 @@ json_t *view_transfer(struct view *v, struct span id)
     json_t *o = NULL;
 
     if (view_transfer_find(v, id, &a, &row, &t) && find_trace_number(v, &row, &a, &trace_number)) {
-        o = view_transfer_row(v, &row, &t);
+        o = view_one_payment(v, &row, &t, &a);
+    }
+    if (o != NULL) {
         if (trace_number != 0) {
             view_add(o, "trace_number", view_trace_number(trace_number));
         }
@@ -321,9 +370,11 @@ static bool state_parse(struct view *v, struct span text, enum transfer_state *o
                      span_cstr(text, word, sizeof word));
 }
 
-json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state_text)
+json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state_text, struct span status_text)
 {
     struct arena a = ARENA_INIT;
+    struct payment_viewer viewer = {.arena = &a};
+    enum payment_status status = payment_status_parse(status_text);
     struct transfer_row *rows;
     enum transfer_state state;
     bool is_part;
@@ -332,15 +383,23 @@ json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state_tex
     struct page page = {.after = after_seq, .rows_max = view_limit(v)};
     enum sg_err err;
 
+    if (status_text.n > 0 && status == PAYMENT_NONE) {
+        (void)view_fail(v, SG_INVALID, "status: give one of %s", PAYMENT_STATUS_CHOICES);
+        goto err_after_list;
+    }
     if (!state_parse(v, state_text, &state, &is_part)) {
         goto err_after_list;
     }
     err = state_transfers_page(v->rows, &page, state, &a, &rows, &count);
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         struct transfer t;
+        json_t *o = NULL;
         err = view_content(v, &rows[i], &a, &t);
         if (err == SG_OK && (!is_part || span_is(state_text, transfer_state_text(&rows[i], &t)))) {
-            view_append(list, view_transfer_row(v, &rows[i], &t));
+            err = view_payment(v, &viewer, &rows[i], &t, status, &o);
+        }
+        if (o != NULL) {
+            view_append(list, o);
         }
     }
     if (err != SG_OK) {

@@ -391,6 +391,7 @@ static void the_documented_commands_need_approval(void **state)
         [REQUEST_SHARDS_RELEASE] = 1u << EYES_RELEASE,  [REQUEST_TRANSFERS_RELEASE] = 1u << EYES_RELEASE,
         [REQUEST_INBOUND_PUT] = 1u << EYES_RELEASE,     [REQUEST_EXCEPTIONS_RESOLVE] = 1u << EYES_RELEASE,
         [REQUEST_RECEIVERS_ALLOW] = 1u << EYES_RELEASE, [REQUEST_FILES_CANCEL] = 1u << EYES_CANCEL,
+        [REQUEST_FILES_ANSWER] = 1u << EYES_RELEASE,
     };
     (void)state;
     for (enum request_kind kind = REQUEST_NONE + 1; kind < REQUEST_KINDS; kind++) {

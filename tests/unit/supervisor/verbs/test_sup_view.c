@@ -122,28 +122,29 @@ static void lists_transfers(void **state)
     struct view_rig s;
     (void)state;
     view_rig_open(&s, 0);
-    json_t *o = view_transfers(&s.view, 0, SPAN_NONE);
+    json_t *o = view_transfers(&s.view, 0, SPAN_NONE, SPAN_NONE);
     assert_int_equal(json_array_size(json_object_get(o, "transfers")), 5);
     assert_int_equal(view_rig_number(o, "next"), 0);
     json_decref(o);
     s.view.limit = 2;
-    o = view_transfers(&s.view, 0, SPAN_NONE);
+    o = view_transfers(&s.view, 0, SPAN_NONE, SPAN_NONE);
     assert_int_equal(json_array_size(json_object_get(o, "transfers")), 2);
     assert_int_equal(view_rig_number(o, "next"), 2);
     json_decref(o);
-    o = view_transfers(&s.view, 2, span_str("in_file"));
+    o = view_transfers(&s.view, 2, span_str("in_file"), SPAN_NONE);
     assert_int_equal(view_rig_number(view_rig_item(o, "transfers", 0), "seq"), 3);
     json_decref(o);
-    o = view_transfers(&s.view, 0, span_str("cancelled"));
+    o = view_transfers(&s.view, 0, span_str("cancelled"), SPAN_NONE);
     assert_int_equal(json_array_size(json_object_get(o, "transfers")), 1);
     json_decref(o);
-    o = view_transfers(&s.view, 0, span_str("pending"));
+    o = view_transfers(&s.view, 0, span_str("pending"), SPAN_NONE);
     assert_int_equal(json_array_size(json_object_get(o, "transfers")), 0);
     json_decref(o);
-    o = view_transfers(&s.view, UINT64_MAX, SPAN_NONE);
+    o = view_transfers(&s.view, UINT64_MAX, SPAN_NONE, SPAN_NONE);
     assert_int_equal(json_array_size(json_object_get(o, "transfers")), 0);
     json_decref(o);
-    assert_fails(&s, view_transfers(&s.view, 0, span_str("sold")), SG_INVALID, "state: sold is none of");
+    assert_fails(&s, view_transfers(&s.view, 0, span_str("sold"), SPAN_NONE), SG_INVALID,
+                 "state: sold is none of");
     view_rig_close(&s);
 }
 
@@ -475,8 +476,8 @@ static void survives_damaged_rows(void **state)
         view_rig_begin(&s);
         struct bytes data = BYTES_NONE;
         json_t *const answers[] = {
-            view_transfers(&s.view, 0, SPAN_NONE),
-            view_transfers(&s.view, 0, span_str("pending")),
+            view_transfers(&s.view, 0, SPAN_NONE, SPAN_NONE),
+            view_transfers(&s.view, 0, span_str("pending"), SPAN_NONE),
             view_transfer(&s.view, ach_sample_transfer(1).id),
             view_trace(&s.view, ach_sample_transfer(1).id),
             view_windows(&s.view, 0),

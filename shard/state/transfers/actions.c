@@ -1,0 +1,302 @@
+#include "shard/state/transfers/actions.h"
+
+#include "proto/base/fault.h"
+
+#define IN(status) (1u << PAYMENT_##status)
+#define AT_BANK (IN(SENT) | IN(SETTLED))
+#define ANSWERABLE (AT_BANK | IN(PENDED) | IN(REJECTED) | IN(UNKNOWN))
+
+#define ALREADY_REVERSED "it already has a reversal ('shardgate transfers show' names it)"
+#define ALREADY_DISHONORED \
+    "its return is dishonored, so the money would move twice. Cancel the dishonor first, if it has not gone"
+#define ALREADY_REPLACED "it was returned and has already been paid again, by a retry or a correction"
+#define RESOLVE_FIRST \
+    "the outcome of its upload is not known. Record what the bank has with 'shardgate files resolve'"
+
+static unsigned live_retries(const struct payment_facts *f)
+{
+    unsigned count = 0;
+    for (size_t i = 0; i < RETRIES_MAX; i++) {
+        count += payment_is_live(f->retries[i].status) ? 1 : 0;
+    }
+    return count;
+}
+
+/* May a dishonor still move the money, or has it? */
+static bool is_dishonored(const struct payment_facts *f)
+{
+    return payment_is_live(f->dishonor) && !f->is_contested;
+}
+
+static const char *reverse_refusal(const struct payment_facts *f, enum payment_status s, struct arena *a)
+{
+    (void)s;
+    (void)a;
+    if (payment_is_live(f->reversal) && !FAULT_BUG("reversed-twice")) {
+        return ALREADY_REVERSED;
+    }
+    if (is_dishonored(f)) {
+        return ALREADY_DISHONORED;
+    }
+    return live_retries(f) > 0 ? "it was returned and then retried. Reverse the retry instead" : NULL;
+}
+
+/* Each earlier attempt must have been returned for lack of funds. Where the shard fetches no returns, the submitter
+ * vouches for those that it has no return for. */
+static const char *attempt_refusal(const struct payment_facts *f, const char *subject,
+                                   struct retry_facts attempt, struct arena *a)
+{
+    const unsigned unanswered = AT_BANK | IN(SCHEDULED) | IN(HELD) | IN(SENDING);
+    const struct ach_reason *reason = attempt.return_reason;
+    if (attempt.status == PAYMENT_RETURNED) {
+        return reason == NULL || reason->may_retry
+                   ? NULL
+                   : arena_printf(
+                         a,
+                         "%s was returned with %s (%s). Only a debit returned with R01 or R09 may be retried",
+                         subject, reason->code, reason->text);
+    }
+    if ((unanswered & (1u << attempt.status)) == 0) {
+        return arena_printf(a, "%s has the status %s, and is not known to be returned", subject,
+                            payment_status_name(attempt.status));
+    }
+    return !f->fetches_returns
+               ? NULL
+               : arena_printf(a,
+                              "%s has not been returned, so the receiver would pay twice. If the bank has "
+                              "sent a return file, load it with 'shardgate inbound put'",
+                              subject);
+}
+
+static const char *retry_refusal(const struct payment_facts *f, enum payment_status s, struct arena *a)
+{
+    const char *why = attempt_refusal(f, "it", (struct retry_facts){s, f->return_reason}, a);
+    for (size_t i = 0; why == NULL && i < RETRIES_MAX; i++) {
+        why =
+            payment_is_live(f->retries[i].status) ? attempt_refusal(f, "its retry", f->retries[i], a) : NULL;
+    }
+    if (why != NULL) {
+        return why;
+    }
+    if (is_dishonored(f) && !FAULT_BUG("retried-and-dishonored")) {
+        return ALREADY_DISHONORED;
+    }
+    if (payment_is_live(f->reversal)) {
+        return ALREADY_REVERSED;
+    }
+    if (payment_is_live(f->replacement)) {
+        return ALREADY_REPLACED;
+    }
+    return live_retries(f) == RETRIES_MAX && !FAULT_BUG("retried-thrice")
+               ? "it has been retried twice, which is all that the Nacha rules allow"
+               : NULL;
+}
+
+/* A payment that was paid may have any number of next ones. A returned one is paid again once. */
+static const char *correct_refusal(const struct payment_facts *f, enum payment_status s, struct arena *a)
+{
+    (void)a;
+    if (!f->has_noc) {
+        return "the bank has sent no notification of change for it";
+    }
+    if (s != PAYMENT_RETURNED) {
+        return NULL;
+    }
+    if (f->return_reason != NULL && f->return_reason->may_retry) {
+        return "it was returned for lack of funds. Use 'shardgate transfers retry'";
+    }
+    if (f->return_reason != NULL && f->return_reason->is_unauthorized) {
+        return "it was returned as unauthorized. The receiver must authorize a new payment first";
+    }
+    if (is_dishonored(f)) {
+        return ALREADY_DISHONORED;
+    }
+    return payment_is_live(f->replacement) || live_retries(f) > 0 ? ALREADY_REPLACED : NULL;
+}
+
+static const char *dishonor_refusal(const struct payment_facts *f, enum payment_status s, struct arena *a)
+{
+    (void)s;
+    (void)a;
+    return payment_is_live(f->replacement) || live_retries(f) > 0 ? ALREADY_REPLACED
+               ". Cancel that first, if it has not gone"
+                                                                  : NULL;
+}
+
+static const char *record_accepted_refusal(const struct payment_facts *f, enum payment_status s,
+                                           struct arena *a)
+{
+    (void)s;
+    (void)a;
+    return f->file.state != FILE_UPLOADED ? RESOLVE_FIRST : NULL;
+}
+
+static const char *record_rejected_refusal(const struct payment_facts *f, enum payment_status s,
+                                           struct arena *a)
+{
+    if (f->has_noc || f->has_return_exception) {
+        return "a return or a notification of change shows that the bank has sent it on";
+    }
+    return record_accepted_refusal(f, s, a);
+}
+
+static const char *requeue_reported_refusal(const struct payment_facts *f, enum payment_status s,
+                                            struct arena *a)
+{
+    const char *why = record_rejected_refusal(f, s, a);
+    if (why != NULL) {
+        return why;
+    }
+    if (f->answer == FILE_ANSWER_ACKNOWLEDGED || f->file.answer == FILE_ANSWER_ACKNOWLEDGED ||
+        f->file.answer == FILE_ANSWER_PENDED) {
+        return "the bank has accepted it, and would pay twice. If the bank has rejected it since, record "
+               "that with "
+               "'shardgate files answer'";
+    }
+    return f->file.answer == FILE_ANSWER_NONE && f->is_past_rejection
+               ? "it settled more than two banking days ago. If the bank did reject it, record that with "
+                 "'shardgate "
+                 "files answer'"
+               : NULL;
+}
+
+static const char *resend_refusal(const struct payment_facts *f, enum payment_status s, struct arena *a)
+{
+    (void)s;
+    (void)a;
+    const struct file_facts *file = &f->file;
+    bool is_rejected = file->answer == FILE_ANSWER_REJECTED;
+    if (file->has_requeued && !FAULT_BUG("resent-after-requeue")) {
+        return "payments of it were requeued into another file, and would be paid twice";
+    }
+    if (file->answer != FILE_ANSWER_NONE && !is_rejected) {
+        return "the bank says that it has it, and could pay it twice";
+    }
+    if (file->is_confirmed) {
+        return "the bank has confirmed that it has it, and could pay it twice";
+    }
+    return file->is_forwarded || (file->is_echoed && !is_rejected)
+               ? "the bank has reported payments in it, so it has them and could pay them twice"
+               : NULL;
+}
+
+const struct action_rule action_rules[ACTIONS] = {
+    [ACTION_REVERSE] =
+        {"reverse", AT_BANK,
+         "It has no reversal, retry or dishonor. The reversal leaves within five banking days of "
+         "settlement, and is never dated before the payment. If the bank has both files of a requeued "
+         "payment, the newer entry may be reversed.",
+         reverse_refusal},
+    [ACTION_RETRY] =
+        {"retry", IN(RETURNED) | AT_BANK,
+         "It and each earlier retry were returned with R01 or R09; only a shard that fetches no returns "
+         "takes "
+         "the submitter's word. At most two retries. It has no dishonor, reversal or correction.",
+         retry_refusal},
+    [ACTION_CORRECT] =
+        {"correct", AT_BANK | IN(REVERSED) | IN(RETURNED),
+         "It has a NOC. A returned payment is paid again once, and not after a dishonor or a return for lack "
+         "of funds or authorization.",
+         correct_refusal},
+    [ACTION_DISHONOR] = {"dishonor its return", IN(RETURNED),
+                         "It has no retry or correction. The code agrees with the known facts.",
+                         dishonor_refusal},
+    [ACTION_DISHONOR_EXCEPTION] = {"dishonor a return that is an exception", ~0u,
+                                   "It has no retry or correction.", dishonor_refusal},
+    [ACTION_REQUEUE] = {"requeue", IN(REJECTED), "", NULL},
+    [ACTION_REQUEUE_REPORTED] =
+        {"requeue with `--reason`, or with `--entries` after a rejection", AT_BANK | IN(UNKNOWN),
+         "No acceptance, return or NOC is recorded. Without an answer from the bank, at most two "
+         "banking days after settlement.",
+         requeue_reported_refusal},
+    [ACTION_RESEND] = {"resend its file", AT_BANK | IN(REJECTED) | IN(UNKNOWN),
+                       "Nothing shows that the bank has the file, and no payment of it was requeued.",
+                       resend_refusal},
+    [ACTION_RECORD_ACCEPTED] = {"record that the bank accepted it", ANSWERABLE | IN(RETURNED),
+                                "Its file is uploaded.", record_accepted_refusal},
+    [ACTION_RECORD_REJECTED] = {"record that the bank rejected it", ANSWERABLE,
+                                "Its file is uploaded, and it has no return or NOC.",
+                                record_rejected_refusal},
+    [ACTION_FOLLOW_PRENOTE] =
+        {"send a payment that waits for it as a prenote", AT_BANK,
+         "Its return period has ended. With `prenote_wait: 1`, it is enough that it is in a file.", NULL},
+};
+
+static const char *unknown_advice(const struct payment_facts *f)
+{
+    if (f->is_former_file_accepted) {
+        return transfer_waits(f->state) ? "The bank now has the file that it was requeued from. Cancel it if "
+                                          "that was paid; if not, use 'shardgate files answer'"
+                                        : "The bank also has the file that it was requeued from. Ask the "
+                                          "bank, and reverse it if it was paid twice";
+    }
+    if (f->has_return_exception) {
+        return "An exception says that it was returned. Resolve that first ('shardgate exceptions list')";
+    }
+    if (f->file.state == FILE_HOLD) {
+        return "Record what the bank has with 'shardgate files resolve'";
+    }
+    return f->file.state == FILE_ABANDONED
+               ? "Its file was abandoned, and the bank says that it has it. Ask the bank"
+               : "Ask the bank, and record its answer with 'shardgate files answer'";
+}
+
+/* Return the next step for someone whom this status stops, or "". */
+static const char *advice(enum payment_action action, const struct payment_facts *f, enum payment_status s)
+{
+    if (s == PAYMENT_UNKNOWN) {
+        return unknown_advice(f);
+    }
+    if (s == PAYMENT_PENDED) {
+        return "When it has, record its answer with 'shardgate files answer'";
+    }
+    if (s == PAYMENT_REJECTED) {
+        return "No money has moved. 'shardgate files requeue' sends it again";
+    }
+    if (action == ACTION_REVERSE && transfer_waits(f->state)) {
+        return "Cancel it instead with 'shardgate transfers cancel'";
+    }
+    if (action == ACTION_REVERSE && (s == PAYMENT_SENDING || s == PAYMENT_HELD)) {
+        return "Stop the file instead with 'shardgate files cancel'";
+    }
+    if (action == ACTION_RESEND && s == PAYMENT_HELD) {
+        return "Its window is on hold: 'shardgate windows release' sends it";
+    }
+    return action == ACTION_REQUEUE && (s == PAYMENT_SENT || s == PAYMENT_SETTLED) &&
+                   f->file.answer == FILE_ANSWER_NONE
+               ? "If the bank has told you that it rejected it, give its words with --reason"
+               : "";
+}
+
+const char *action_refusal(enum payment_action action, const struct payment_facts *f, struct arena *a)
+{
+    const struct action_rule *rule = &action_rules[action];
+    struct payment_facts newest = *f;
+    if (action == ACTION_REVERSE && f->state == TRANSFER_SEALED) {
+        newest.is_former_file_accepted =
+            false; /* Reversing the newer entry is the remedy for a double payment. */
+        f = &newest;
+    }
+    enum payment_status s = payment_status(f);
+    if ((rule->statuses & (1u << s)) != 0) {
+        return rule->refusal != NULL ? rule->refusal(f, s, a) : NULL;
+    }
+    const char *next = advice(action, f, s);
+    return arena_printf(a, "its status is %s: %s%s%s", payment_status_name(s), payment_status_meaning(s),
+                        next[0] != '\0' ? ". " : "", next);
+}
+
+const char *action_dishonor_code_refusal(struct span code, const struct item_row *item,
+                                         const struct payment_facts *f, bool is_reversal)
+{
+    bool is_ordinary = item->fault == ITEM_FAULT_NONE;
+    if (span_is(code, "R68") && is_ordinary && !day_is_none(item->item.day)) {
+        return "as: R68 is for a late return, and this one came in time";
+    }
+    if (span_is(code, "R67") && is_ordinary) {
+        return "as: R67 is for a duplicate return, and this is the payment's first";
+    }
+    return span_is(code, "R62") && !is_reversal && !payment_is_live(f->reversal)
+               ? "as: R62 is for a return that crosses a reversal, and this payment has none"
+               : NULL;
+}
