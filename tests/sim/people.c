@@ -7,6 +7,7 @@
 #include "proto/traceparent.h"
 #include "shard/ach/calendar/zone.h"
 #include "tests/sim/access.h"
+#include "tests/sim/books.h"
 #include "tests/sim/company.h"
 #include "tests/sim/rejected.h"
 #include "tests/sim/returned.h"
@@ -575,6 +576,7 @@ void people_start(struct sim *s)
     company_begin(s);
     returned_begin(s);
     rejected_begin(s);
+    books_begin(s);
 }
 
 void people_rest(struct sim *s)

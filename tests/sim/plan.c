@@ -149,6 +149,7 @@ static const struct key keys[] = {
     KEY(screen_every_ms, KEY_U64),
     KEY(answer_every_ms, KEY_U64),
     KEY(reject_every_ms, KEY_U64),
+    KEY(repair_every_ms, KEY_U64),
     KEY(suspend_every_ms, KEY_U64),
     KEY(steer_every_ms, KEY_U64),
     KEY(programs, KEY_U32),

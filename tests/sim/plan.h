@@ -35,6 +35,7 @@ struct sim_plan {
     uint64_t screen_every_ms;  /* Somebody holds a payment, lets one go or refuses it. */
     uint64_t answer_every_ms;  /* A bank sends payments back; only of scenarios. */
     uint64_t reject_every_ms;  /* A bank decides about a file that it has; only of scenarios. */
+    uint64_t repair_every_ms;  /* A careless operator runs a repair command (books.h); only of scenarios. */
     uint64_t steer_every_ms;   /* Somebody drains a node, pins a shard, or ends that. */
     uint32_t
         programs; /* Some hear of events, and one screens payments: so many requests to them fail; 0: none do. */

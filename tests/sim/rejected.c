@@ -11,6 +11,7 @@
 #include "shard/ach/format/records.h"
 #include "shard/ach/verify/verify_part.h"
 #include "tests/sim/bank.h"
+#include "tests/sim/books.h"
 #include "tests/sim/returned.h"
 
 #define TRIES 8u
@@ -279,6 +280,9 @@ bool rejected_has_left(struct rows_read *r, const struct file_row *f, uint64_t s
     if (f->requeued.count == 0 || state_transfer_by_seq(&r->rows, seq, &r->arena, &row) != SG_OK ||
         row.file == f->seal.file) {
         return false;
+    }
+    if (books_are_kept(r->host->sim)) {
+        return true; /* That bank may accept a file that it has rejected. Its balances show what is paid twice. */
     }
     const struct decision *d = decision_of(r->host->sim, f->seal.name);
     const uint32_t *traces = d == NULL ? NULL : (const void *)d->traces.p;

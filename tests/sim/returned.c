@@ -101,6 +101,20 @@ static size_t entries_of(struct span file)
     return count;
 }
 
+/* Note what the bank says of an entry, and set *day to the entry's effective date. */
+static void note_told(const struct envelope *e, struct span file, const struct sent_back *answer,
+                      struct day *day)
+{
+    const uint8_t *entry = entry_at(file, answer->entry, day);
+    const struct told told = {.shard = e->shard,
+                              .trace = (uint32_t)(verify_number(entry + ED_TRACE_AT, ED_TRACE_SIZE) %
+                                                  ((uint64_t)TRACE_SEQUENCE_MAX + 1)),
+                              .is_right = answer->more_cents == 0};
+    if (answer->code[0] == 'R') {
+        bytes_append(&e->sim->returned->told, &told, sizeof told);
+    }
+}
+
 static void write_answers(struct envelope *e, struct span file)
 {
     static const char *const codes[] = {"R01", "R02", "R03", "R10", "C01"};
@@ -114,14 +128,7 @@ static void write_answers(struct envelope *e, struct span file)
         answers[i] = (struct sent_back){.entry = sim_below(s, entries),
                                         .code = codes[sim_below(s, sizeof codes / sizeof codes[0])],
                                         .more_cents = is_right ? 0 : 1};
-        const uint8_t *entry = entry_at(file, answers[i].entry, &day);
-        const struct told told = {.shard = e->shard,
-                                  .trace = (uint32_t)(verify_number(entry + ED_TRACE_AT, ED_TRACE_SIZE) %
-                                                      ((uint64_t)TRACE_SEQUENCE_MAX + 1)),
-                                  .is_right = is_right};
-        if (answers[i].code[0] == 'R') {
-            bytes_append(&s->returned->told, &told, sizeof told);
-        }
+        note_told(e, file, &answers[i], &day);
     }
     ach_send_back(file, answers, count, day, (unsigned)(s->now_us % BANK_SLIP_ENDS), &e->data);
     e->sha256 = sha256_of(span_bytes(&e->data));
@@ -129,9 +136,14 @@ static void write_answers(struct envelope *e, struct span file)
 
 /* --- What became of our files ------------------------------------------------------------------------------- */
 
+static bool is_any_answered(const struct sim *s)
+{
+    return s->plan.answer_every_ms > 0 || s->plan.reject_every_ms > 0 || s->plan.repair_every_ms > 0;
+}
+
 void returned_content(struct sim *s, struct bytes *out)
 {
-    if ((s->plan.answer_every_ms == 0 && s->plan.reject_every_ms == 0) || !levels_are_raised(s)) {
+    if (!is_any_answered(s) || !levels_are_raised(s)) {
         return;
     }
     bytes_printf(out, "    ack_forms: [{lines: [\"File: {name}\", \"Status: {answer}\"]");
@@ -154,9 +166,8 @@ static struct verdict *verdict_of(struct sim *s, struct span name)
     return NULL;
 }
 
-static void write_verdict(struct envelope *e, const char *name, enum file_answer a)
+void returned_note(struct sim *s, const char *name, enum file_answer a)
 {
-    struct sim *s = e->sim;
     struct verdict *v = verdict_of(s, span_str(name));
     if (v == NULL) {
         struct verdict first = {.seen = FILE_ANSWER_NONE};
@@ -165,6 +176,12 @@ static void write_verdict(struct envelope *e, const char *name, enum file_answer
         v = verdict_of(s, span_str(name));
     }
     v->is_said[a] = true;
+}
+
+static void write_verdict(struct envelope *e, const char *name, enum file_answer a)
+{
+    struct sim *s = e->sim;
+    returned_note(s, name, a);
     bytes_printf(&e->data, "At %" PRIu64 "\r\nFile: %s\r\nStatus: %s\r\n", s->now_us, name,
                  file_answer_name(a));
     e->sha256 = sha256_of(span_bytes(&e->data));
@@ -265,6 +282,18 @@ void returned_send_back(struct sim *s, unsigned shard, struct span file)
 {
     struct envelope *e = envelope_new(s, shard);
     write_answers(e, file);
+    bring(e);
+}
+
+void returned_send_entry(struct sim *s, unsigned shard, struct span file, size_t place, const char *code)
+{
+    struct envelope *e = envelope_new(s, shard);
+    const struct sent_back answer = {
+        .entry = place, .code = code, .text = code[0] == 'C' ? RETURNED_NEW_ACCOUNT : NULL};
+    struct day day = DAY_NONE;
+    note_told(e, file, &answer, &day);
+    ach_send_back(file, &answer, 1, day, BANK_SLIP_NONE, &e->data);
+    e->sha256 = sha256_of(span_bytes(&e->data));
     bring(e);
 }
 
@@ -397,8 +426,7 @@ static void verdicts_check(struct rows_read *r)
 
 bool returned_all_read(struct sim *s, char *why, size_t why_size)
 {
-    bool is_any = s->plan.answer_every_ms > 0 || s->plan.reject_every_ms > 0;
-    for (unsigned shard = 0; is_any && shard < s->plan.shards; shard++) {
+    for (unsigned shard = 0; is_any_answered(s) && shard < s->plan.shards; shard++) {
         struct sim_host *h = rows_reference(s, shard);
         struct arena a = ARENA_INIT;
         struct inbound_row f;

@@ -17,6 +17,11 @@ void returned_check_file(struct rows_read *r, const struct file_row *f);
  * the text. */
 void returned_say(struct sim *s, unsigned shard, const char *name, enum file_answer a);
 void returned_send_back(struct sim *s, unsigned shard, struct span file);
+/* The bank has decided this about a file, and has not said so yet. */
+void returned_note(struct sim *s, const char *name, enum file_answer a);
+/* It returns the entry at this place of a file, or sends a NOC that asks for RETURNED_NEW_ACCOUNT. */
+#define RETURNED_NEW_ACCOUNT "NEW4711"
+void returned_send_entry(struct sim *s, unsigned shard, struct span file, size_t place, const char *code);
 /* Every file that came is read to its end. */
 bool returned_all_read(struct sim *s, char *why, size_t why_size);
 

@@ -6,6 +6,7 @@
 #include "shard/ach/format/parse.h"
 #include "shard/ach/verify/verify.h"
 #include "shard/engine/engine.h"
+#include "tests/sim/books.h"
 #include "tests/sim/company.h"
 #include "tests/sim/fire.h"
 #include "tests/sim/rejected.h"
@@ -472,7 +473,10 @@ void check_delivery(struct sim *s, const struct delivery *d, unsigned bank)
         sim_fail(s, "I-6", "the bank gets other bytes than were sealed: %s", d->name);
     }
     company_check_file(s, d, &file);
-    for (size_t b = 0; b < file.batches_count; b++) {
+    if (books_are_kept(s)) {
+        books_take(s, d, &file);
+    }
+    for (size_t b = 0; !books_are_kept(s) && b < file.batches_count; b++) {
         for (size_t i = 0; i < file.batches[b].entries_count; i++) {
             entry_check(s, d, &file.batches[b], &file.batches[b].entries[i], is_known ? &sealed : NULL, bank);
         }

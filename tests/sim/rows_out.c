@@ -3,6 +3,7 @@
 
 #include "proto/base/mem.h"
 #include "shard/engine/engine.h"
+#include "tests/sim/books.h"
 #include "tests/sim/company.h"
 #include "tests/sim/rows.h"
 
@@ -168,7 +169,9 @@ static bool shard_out(struct rows_read *r, char *why, size_t why_size)
             return false;
         }
     }
-    if (out && state_transfers(&r->rows, 0, TRANSFER_PENDING, ROWS_MAX, &r->arena, &rows, &count) == SG_OK) {
+    /* What a careless operator submits may have to wait for good. */
+    if (out && !books_are_kept(r->host->sim) &&
+        state_transfers(&r->rows, 0, TRANSFER_PENDING, ROWS_MAX, &r->arena, &rows, &count) == SG_OK) {
         for (size_t i = 0; out && i < count; i++) {
             struct transfer t;
             bool is_read = transfer_decode(rows[i].encoded, &r->arena, &t) == SG_OK;

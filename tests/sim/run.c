@@ -6,6 +6,7 @@
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
 #include "shard/engine/engine.h"
+#include "tests/sim/books.h"
 #include "tests/sim/company.h"
 #include "tests/sim/fire.h"
 #include "tests/sim/inbound.h"
@@ -350,6 +351,11 @@ void sim_run(struct sim *s, const struct sim_plan *plan, bool verbose)
     must_be_idle(s);
     wait_for_banks(s, level_and_out);
     wait_for(s, programs_heard_all);
+    if (books_are_kept(s)) {
+        books_compare(s);
+        wait_for(s, everybody_answered);
+        wait_for(s, check_level);
+    }
     settle(s);
     trail_settle(s);
     keys_search_disks(s);

@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "shard/engine/engine.h"
 #include "shard/state/state.h"
+#include "tests/sim/books.h"
 #include "tests/sim/company.h"
 #include "tests/sim/keys.h"
 #include "tests/sim/rows.h"
@@ -169,7 +170,9 @@ static void shard_settle(struct sim *s, struct sim_host *h, unsigned shard)
         promise_settle(&st, s->people.of[shard][i]);
         arena_reset(&st.arena);
     }
-    strangers_settle(&st);
+    if (!books_are_kept(s)) { /* There the bank looks at each entry. */
+        strangers_settle(&st);
+    }
     reversals_settle(s, shard, &st.rows);
     cutoffs_settle(s, shard, &st.rows);
     rows_release(&st.rows);

@@ -549,6 +549,7 @@ struct sim {
     struct sim_bank *banks;
     struct people people;
     struct company *company;
+    struct books *books;
     struct rejected *rejected;
     struct returned *returned;
     struct checker *checker;
