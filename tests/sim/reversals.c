@@ -5,6 +5,8 @@
  * accepted when it comes again. */
 #include <inttypes.h>
 
+#include "shard/ach/calendar/calendar.h"
+#include "shard/ach/calendar/zone.h"
 #include "shard/ach/format/text.h"
 #include "shard/state/state.h"
 #include "tests/sim/sim.h"
@@ -87,6 +89,7 @@ void reversals_shorten(const struct promise *p, struct transfer *t)
 struct fate {
     bool is_stored;
     enum transfer_state state;
+    struct day effective;
 };
 
 static struct fate fate_of(struct rows *rows, const struct promise *p)
@@ -94,7 +97,8 @@ static struct fate fate_of(struct rows *rows, const struct promise *p)
     struct arena a = ARENA_INIT;
     struct transfer_row row;
     bool is_stored = state_transfer_by_id(rows, span_str(p->id), &a, &row) == SG_OK;
-    struct fate fate = {is_stored, is_stored ? row.state : (enum transfer_state)0};
+    struct fate fate = {is_stored, is_stored ? row.state : (enum transfer_state)0,
+                        is_stored ? row.effective : DAY_NONE};
     arena_release(&a);
     return fate;
 }
@@ -121,11 +125,19 @@ static const struct promise *one_too_many(struct sim *s, struct rows *rows, cons
     return NULL;
 }
 
+/* A reversal is not dated before its original, so it waits if that is dated beyond the next banking day. */
+static bool waits_for_date(const struct sim *s, const struct promise *p, struct fate original)
+{
+    const struct calendar_settings federal = {.federal_reserve = true};
+    struct day first = zone_local(host_zone(NULL, span_str("America/New_York")), sim_wall_begin_ms(s)).day;
+    return p->transfer.reverses.n > 0 && original.effective.n > calendar_next(&federal, first, 1).n;
+}
+
 void reversals_settle(struct sim *s, unsigned shard, struct rows *rows)
 {
     for (size_t i = 0; s->plan.reverse > 0 && i < s->people.count[shard]; i++) {
         const struct promise *p = s->people.of[shard][i];
-        struct fate fate = p->original == NULL ? (struct fate){false, 0} : fate_of(rows, p);
+        struct fate fate = p->original == NULL ? (struct fate){.is_stored = false} : fate_of(rows, p);
         if (!fate.is_stored || fate.state == TRANSFER_CANCELLED) {
             continue;
         }
@@ -137,7 +149,8 @@ void reversals_settle(struct sim *s, unsigned shard, struct rows *rows)
         if (!paid.is_stored || paid.state == TRANSFER_PENDING) {
             sim_fail(s, "I-31", "%s is about %s, which was never paid", p->id, p->original->id);
         }
-        if (fate.state == TRANSFER_PENDING && paid.state != TRANSFER_CANCELLED) {
+        if (fate.state == TRANSFER_PENDING && paid.state != TRANSFER_CANCELLED &&
+            !waits_for_date(s, p, paid)) {
             sim_fail(s, "L-1", "%s, about %s, is still pending", p->id, p->original->id);
         }
     }
