@@ -29,20 +29,21 @@ def test_a_person_names_the_wrong_one():
         batch = transfers(A, 5)
         ledger.note(batch, c.submit(batch))
         until("the leader sees it", lambda: any("replica.differs" in n.log_text() for n in c.running()))
-        wrong.kill()
+        wrong.terminate()  # After kill -9 it could apply the entries again from its journal, this time rightly.
+        wrong.wait_end()
         wrong.start()
         c.wait_up(wrong)
 
         leader = c.leader(A)
         said = until("status tells of it", lambda: (
             t := [x for x in attention(c, leader) if "each is right by its own count" in x]) and t[0])
-        command = re.search(r"'shardgate (replica distrust \d+ (n\d)) --reason TEXT'", said)
+        command = re.search(r"'shardgate (replica rebuild \d+ (n\d)) --reason TEXT'", said)
         check(command is not None, f"no command in: {said}")
         same(c.others(leader, c.node(command.group(2))), [away], "who is not among the two")
         c.run("windows", "close", A)
         file = until("the file is sealed", lambda: c.files(A))[0]["id"]
         shown = until("the file waits", lambda: c.ask("files", "show", file, "--shard", A)["waits"])
-        check("replica distrust" in shown, f"files show says: {shown}")
+        check("replica rebuild" in shown, f"files show says: {shown}")
         same(bank.files(), [], "files at the bank")
         c.run("replica", "distrust", A, wrong.name, status=2)
         c.run("replica", "distrust", A, away.name, "--reason", "x", status=4)
