@@ -68,6 +68,7 @@ def test_what_was_sent_goes_and_its_ids_stay():
         same((found["id"], found["file_name"], found["amount"]), (paid[7]["id"], name, paid[7]["amount"]), "its trace")
         check({"accepted", "sealed", "uploaded"} <= {s["what"] for s in found["steps"]}, f"its way: {found['steps']}")
         same(c.run("files", "get", name, *old, to=[]).stdout, sent, "its file")
+        check("Use --state" in c.cli("transfers", "list", A, "--status", "sent", *old, to=[]).stderr, "no filter is ignored")
         same(len(c.ask("transfers", "find", "--amount", f"{paid[7]['amount'] / 100:.2f}", "--trace", found["trace_number"], *old,
                        to=[])["transfers"]), 1, "what is found by amount and trace number")
         c.nodes[0].wait_log("audit.pruned")

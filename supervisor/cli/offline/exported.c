@@ -599,6 +599,10 @@ static enum sg_err find_payments(struct search *s)
     if (!amount_parse(argument(s, "amount"), &f.amount)) {
         return fail(s, SG_INVALID, "amount: dollars like 1250 or 1250.75");
     }
+    if (request_arg(s->request, "status").n > 0) {
+        return fail(s, SG_INVALID,
+                    "an archive cannot be filtered by status, because older archives have none. Use --state");
+    }
     return list_rows(s, "transfers", "transfers", &f);
 }
 
