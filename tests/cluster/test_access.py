@@ -347,7 +347,7 @@ def test_a_return_is_sent_back_by_two():
         item = until("it came back", lambda: c.ask("returns", "list", A)["returns"])[0]["item"]
         c.init("--certificate", "user/bob")
         c.apply("users:\n  admin: {roles: [admin]}\n  bob: {roles: [admin]}\nfour_eyes: [release]\n")
-        c.run("returns", "dishonor", A, item, "--as", "R68")
+        c.run("returns", "dishonor", A, item, "--as", "R61")
         sent = f"dishonor-{item}"
         same(c.ask("transfers", "show", sent, "--shard", A)["state"], "held", "what one person sends back")
         release = c.ask("transfers", "release", A, sent)["results"][0]["proposal"]
