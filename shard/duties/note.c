@@ -48,9 +48,10 @@ static bool is_past_same_day(const struct submitter *q, const struct transfer *t
     return t->effective_date.n <= today.n && now_ms > window_same_day_until_ms(&d->s.shard, d->zone, today);
 }
 
-/* Date t by the day on which its prenote, or the payment that it reverses, has settled or will. *not_before: the first day
+/* Date t by the day on which its prenote has settled or will. *not_before: the first day
  * on which it may be sent. false: nobody can tell, as the prenote is held. */
-static bool date_by_original(struct submitter *q, struct arena *a, struct transfer *t, struct day *not_before)
+static bool date_behind_prenote(struct submitter *q, struct arena *a, struct transfer *t,
+                                struct day *not_before)
 {
     struct duty_read r;
     struct transfer_row row;
@@ -59,7 +60,7 @@ static bool date_by_original(struct submitter *q, struct arena *a, struct transf
     if (duty_read_begin(&r, q->env->kv, q->env->routing_number.n) != SG_OK) {
         return false;
     }
-    enum sg_err err = state_transfer_by_id(&r.rows, transfer_original(t), a, &row);
+    enum sg_err err = state_transfer_by_id(&r.rows, t->after_prenote, a, &row);
     duty_read_end(&r);
     if (err == SG_OK && row.state == TRANSFER_PENDING) {
         err = transfer_decode(row.encoded, a, &prenote);
@@ -70,7 +71,7 @@ static bool date_by_original(struct submitter *q, struct arena *a, struct transf
     if (err != SG_OK || row.state != TRANSFER_SEALED) {
         return false;
     }
-    *not_before = t->after_prenote.n > 0 ? recheck_prenote_day(&q->env->settings->s, &row) : DAY_NONE;
+    *not_before = recheck_prenote_day(&q->env->settings->s, &row);
     return reversal_is_due(&q->env->settings->s, &row, t);
 }
 
@@ -83,11 +84,10 @@ unsigned note_outlook(struct submitter *q, const struct transfer *t, struct aren
     if (d->zone == NULL) {
         return 0;
     }
-    if (t->after_prenote.n > 0 ||
-        (t->reverses.n > 0 && d->s.level >= LEVEL_STATUS && d->s.shard.windows_count > 0)) {
+    if (t->after_prenote.n > 0) {
         dated = *t;
         t = &dated;
-        if (d->s.shard.windows_count == 0 || !date_by_original(q, a, &dated, &not_before)) {
+        if (d->s.shard.windows_count == 0 || !date_behind_prenote(q, a, &dated, &not_before)) {
             return 0;
         }
     }
