@@ -181,6 +181,7 @@ static const struct wire_field result_fields[] = {
     {17, WIRE_ENUM, RESULT_AT(field), 0, UINT8_MAX},
     {18, WIRE_SPAN, RESULT_AT(more_errors), 0, SIZE_MAX},
     {19, WIRE_SPAN, RESULT_AT(prenote), 0, SIZE_MAX},
+    {80, WIRE_SPAN, RESULT_AT(duplicate_of), 0, FILE_NAME_SIZE_MAX},
 };
 const struct wire_message submit_result_message = {
     &shardgate__v1__submit_result__descriptor,

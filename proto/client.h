@@ -207,6 +207,8 @@ struct submit_result {
     struct span more_errors;   /* After reason, for rejection_next(). */
     /* OUTCOME_ACCEPTED, from apply to the leader only: the id of a prenote that the payment waits for without naming it. */
     struct span prenote;
+    struct span
+        duplicate_of; /* Held or rejected as a duplicate: the id or name of the file that it repeats. */
 };
 
 /* Make out a rejection for the errors in r. Its texts are copied to the arena. */

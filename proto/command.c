@@ -53,6 +53,7 @@ static const struct wire_field submit_fields[] = {
     {6, WIRE_MANY, AT(submit.traced), 0, REQUEST_TRANSFERS_MAX, &traced_message, AT(submit.traced_count)},
     {7, WIRE_MANY, AT(submit.submitters), 0, REQUEST_TRANSFERS_MAX, &submitter_message,
      AT(submit.submitters_count)},
+    {80, WIRE_SPAN, AT(submit.batches), 0, (size_t)REQUEST_TRANSFERS_MAX *BATCH_PRINT_SIZE},
 };
 static const struct wire_field rekey_fields[] = {
     {1, WIRE_U32, AT(rekey.key), 1, KEYS_MAX},
@@ -126,6 +127,7 @@ static const struct wire_field item_fields[] = {
     {16, WIRE_SPAN, ITEM_AT(rule), 0, NAME_SIZE_MAX},
     {17, WIRE_SPAN, ITEM_AT(why), 0, REASON_SIZE_MAX},
     {18, WIRE_U64, ITEM_AT(batch_offset), 0, INBOUND_SIZE_MAX_BYTES},
+    {80, WIRE_BOOL, ITEM_AT(is_offset), 0, 1},
 };
 const struct wire_message item_message = {
     &shardgate__v1__item__descriptor,

@@ -182,6 +182,7 @@ struct command_item {
     uint32_t rdfi;         /* Eight digits: the payment's receiving bank; 0: not told. */
     struct day day;        /* On which it settled; NONE: not told. */
     bool is_other_account; /* Than the payment's: only who has the keys could compare. */
+    bool is_offset;        /* Its trace number is that of an offset entry. From LEVEL_STATUS on. */
     /* UNREADABLE: */
     uint64_t bad_line;
     uint32_t column;  /* 0: the whole line. */
@@ -233,6 +234,8 @@ struct command {
             size_t traced_count;
             struct command_submitter *submitters; /* By place. From LEVEL_CALLERS on. */
             size_t submitters_count;
+            /* BATCH_PRINT_SIZE bytes of each: the fingerprint of its NACHA batch, or zeros. Empty: none has one. */
+            struct span batches;
         } submit;
         struct {
             uint32_t key;         /* With which the ciphers were made. */

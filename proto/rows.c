@@ -49,6 +49,7 @@ static const struct wire_field transfer_fields[] = {
     {66, WIRE_ENUM, TRANSFER_AT(answer), FILE_ANSWER_NONE, FILE_ANSWERS - 1},
     {67, WIRE_U64, TRANSFER_AT(dishonored_by), 0, UINT64_MAX},
     {68, WIRE_BOOL, TRANSFER_AT(is_contested), 0, 1},
+    {80, WIRE_SPAN, TRANSFER_AT(duplicate_of), 0, TRANSFER_ID_SIZE_MAX},
 };
 
 #define FORMER_AT(member) offsetof(struct former_row, member)
@@ -345,7 +346,7 @@ static bool draft_is_valid(const void *in)
 }
 
 /* The highest field that each level has. */
-static const uint8_t transfer_last[] = {0, 10, 64, 68};
+static const uint8_t transfer_last[] = {0, 10, 64, 80};
 static const uint8_t former_last[] = {0, 1, 6, 6};
 static const uint8_t fold_last[] = {0, 4, 5, 5};
 static const uint8_t window_last[] = {0, 19, 20, 20};
@@ -723,6 +724,8 @@ static const struct {
     [ITEM_FAULT_NOT_SENT] = {"not_sent", "for all that is known here, the payment is not at the bank"},
     [ITEM_FAULT_REVERSED] = {"reversed", "the payment was taken back by a reversal, too"},
     [ITEM_FAULT_PERSON] = {"for_a_person", "a person must read and answer it"},
+    [ITEM_FAULT_OFFSET] =
+        {"offset", "it is about the offset entry of a balanced batch; a return means that funding failed"},
     [ITEM_FAULT_REQUEUED] = {"requeued",
                              "the bank had rejected the payment's file, and it was put into another one"},
 };

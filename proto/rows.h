@@ -71,6 +71,8 @@ struct transfer_row {
     uint64_t
         dishonored_by; /* seq of the newest dishonor of its return; 0: none, or from before LEVEL_STATUS. */
     bool is_contested; /* The receiving bank has contested that dishonor. */
+    struct span
+        duplicate_of; /* It was held because its batch repeats one of the NACHA file with this id; or empty. */
 };
 /* A payment in a file that the bank has rejected, as it was there. */
 struct former_row {
@@ -352,10 +354,11 @@ enum item_fault {
     ITEM_FAULT_REVERSED, /* The payment was taken back, too. */
     ITEM_FAULT_PERSON,   /* Nobody but a person can answer this. */
     ITEM_FAULT_REQUEUED, /* It is about the payment in a file that the bank had rejected. */
+    ITEM_FAULT_OFFSET, /* It is about an offset entry that the setting balanced added. From LEVEL_STATUS on. */
     ITEM_FAULTS
 };
 /* "" "unreadable" "unknown_trace" "other_amount" "other_receiver" "returned_before" "too_late" "not_sent" "reversed"
- * "for_a_person" "requeued" */
+ * "for_a_person" "requeued" "offset" */
 const char *item_fault_name(enum item_fault f);
 /* A sentence. */
 const char *item_fault_text(enum item_fault f);

@@ -352,6 +352,14 @@
 #define FILE_REVERSE_TRANSFERS 128 /* That files reverse takes back at a time; */
 #define FILE_REVERSE_REFUSED 1000  /* with so many refused ones it answers, and is asked again. */
 #define REVERSAL_BANKING_DAYS 5    /* From the settlement of a payment until it can be taken back. */
+#define DUPLICATE_BANKING_DAYS 10  /* A NACHA batch that repeats one of this period is a duplicate. */
+#define DUPLICATE_VISITS_MAX 256   /* Files with the same batch, and payments of each, that are looked at. */
+#define BATCH_PRINT_SIZE 16        /* Bytes of a batch's fingerprint. */
+#define OWN_FILE_VISITS_MAX \
+    4096             /* A submitted NACHA file is compared with this many of the shard's newest files. */
+#define STALE_DAYS 7 /* An effective date more days in the past is reported. */
+#define DAYS_PAST_MAX 3650       /* Of days_past in hold_when. */
+#define METADATA_DEPTH_MAX 32    /* Metadata that is nested deeper is compared byte for byte. */
 #define REJECTION_BANKING_DAYS 2 /* After settlement, within which an operator's word is enough to requeue. */
 #define RETURN_BANKING_DAYS 2    /* After settlement, within which the receiving bank may return a payment. */
 #define RETURN_LONG_DAYS 60      /* The same in calendar days, where a consumer must object first. */

@@ -20,6 +20,8 @@ enum endpoint_kind {
     ENDPOINT_FTPS,
     ENDPOINT_PROGRAM /* Reached by the program that the node runs in (shardgate/node.h). */
 };
+enum duplicate_policy { DUPLICATES_HOLD, DUPLICATES_REFUSE, DUPLICATES_ALLOW };
+
 enum missed_policy { MISSED_NEXT_WINDOW = 1, MISSED_UPLOAD_LATE_UNTIL, MISSED_HOLD };
 enum line_ends { LINE_ENDS_LF = 1, LINE_ENDS_CRLF, LINE_ENDS_NONE };
 enum confirm_kind { CONFIRM_SIZE = 1, CONFIRM_HASH, CONFIRM_READBACK, CONFIRM_NONE };

@@ -2,6 +2,9 @@
 
 #include "proto/base/fault.h"
 #include "proto/receiver.h"
+#include "proto/level.h"
+#include "shard/ach/import/fingerprint.h"
+#include <string.h>
 
 /* apply can't compare what is encrypted with two keys, so the command says it. Only while
  * there may be rows under another one; those of ids whose payments were removed stay so. */
@@ -45,10 +48,38 @@ static void note_receivers(const struct duty_env *e, uint32_t key, struct comman
     c->submit.receivers = span_of(prints, count * RECEIVER_SIZE);
 }
 
+/* The batch's hash is keyed, so that nobody can test a guessed batch against a disk. */
+static void note_batches(const struct duty_env *e, uint32_t key, struct command *c, struct arena *a)
+{
+    uint8_t *prints = NULL;
+    uint8_t print[KEY_SIZE] = {0};
+    struct span last = SPAN_NONE;
+
+    for (size_t i = 0; c->level >= LEVEL_STATUS && i < c->submit.transfers_count; i++) {
+        struct span hash = fingerprint_in(&c->submit.transfers[i], FINGERPRINT_BATCH_KEY);
+        if (hash.n == 0) {
+            continue;
+        }
+        if (prints == NULL) {
+            prints = arena_array(a, c->submit.transfers_count, BATCH_PRINT_SIZE);
+            c->submit.batches = span_of(prints, c->submit.transfers_count * BATCH_PRINT_SIZE);
+        }
+        if (!span_eq(hash, last) && key != 0) {
+            keyring_print(e->keys, hash, print);
+        } else if (!span_eq(hash, last)) {
+            struct digest plain = digest_of(hash);
+            memcpy(print, plain.b, BATCH_PRINT_SIZE);
+        }
+        last = hash;
+        memcpy(prints + i * BATCH_PRINT_SIZE, print, BATCH_PRINT_SIZE);
+    }
+}
+
 enum sg_err encrypt_submit(struct duty_env *e, uint32_t key, struct command *c, struct arena *a)
 {
     struct duty_read r;
     note_receivers(e, key, c, a);
+    note_batches(e, key, c, a);
     if (key == 0 || FAULT_BUG("account-in-clear")) {
         return SG_OK;
     }

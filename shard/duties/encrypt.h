@@ -5,6 +5,7 @@
  *   an id that comes again    digest of the payment as it is encrypted: fold_row.content
  *   perhaps a duplicate       a hash in the leader's memory, never stored: duties/twins.h
  *   a receiver that is known  a print with the key-encryption key: proto/receiver.h
+ *   a repeated NACHA batch    the same: shard/state/transfers/duplicate.h
  *   the bytes of a file       the file's SHA-256, after decrypting: state_kept_read()
  *
  * A new look-up belongs here, and what it stores must be made with a key and follow when the

@@ -7,6 +7,7 @@
 #include "shard/ach/import/intake.h"
 #include "shard/duties/note.h"
 #include "shard/duties/reversal.h"
+#include "shard/ach/format/records.h"
 
 bool judge_packs_account(struct transfer *t, struct arena *a)
 {
@@ -74,6 +75,51 @@ static struct day today_for(const struct duty_env *e, const struct transfer *t)
     return asks_today ? zone_local(d->zone, duty_now_ms(e)).day : DAY_NONE;
 }
 
+/* Return the name of the shard's own file that t is the first payment of, or an empty span. */
+static struct span find_own_file(struct submitter *q, const struct transfer *t, struct arena *texts,
+                                 struct rejection *out)
+{
+    struct span wanted = fingerprint_in(t, FINGERPRINT_FILE_KEY);
+    struct span name = SPAN_NONE;
+    struct arena a = ARENA_INIT;
+    struct duty_read r;
+    struct counters_row counters;
+
+    if (wanted.n < FH_DATE_SIZE) {
+        return name;
+    }
+    enum sg_err err = duty_read_begin(&r, q->env->kv, q->env->routing_number.n);
+    if (err == SG_OK) {
+        err = state_counters(&r.rows, &counters);
+        for (uint64_t i = 1; err == SG_OK && name.n == 0 && i <= OWN_FILE_VISITS_MAX &&
+                             counters.removed_file + i < counters.next_file;
+             i++) {
+            struct file_row f;
+            char own[FINGERPRINT_FILE_SIZE];
+            arena_reset(&a);
+            err = state_file(&r.rows, counters.next_file - i, &a, &f);
+            if (err == SG_OK && f.totals_of == 0) {
+                fingerprint_of_seal(&f.seal, own);
+                name = span_is(wanted, own) ? arena_dup(texts, f.seal.name) : SPAN_NONE;
+                err =
+                    memcmp(own, wanted.p, FH_DATE_SIZE) < 0 ? SG_NOTFOUND : SG_OK; /* The others are older. */
+            }
+        }
+        duty_read_end(&r);
+    }
+    arena_release(&a);
+    if (name.n > 0) {
+        rejection_add(out, FIELD_NONE,
+                      "Shardgate built this file, as " SPAN_FMT ", so its payments would be paid twice. "
+                      "If the bank rejected it, use 'shardgate files requeue'",
+                      SPAN_ARG(name));
+    } else if (err != SG_OK && err != SG_NOTFOUND) {
+        rejection_add(out, FIELD_NONE,
+                      "the leader cannot read its files to check for a duplicate. Submit the file again");
+    }
+    return name;
+}
+
 bool judge_refuses(struct submitter *q, struct transfer *t, struct arena *texts, struct submit_result *out)
 {
     struct rejection r;
@@ -85,10 +131,12 @@ bool judge_refuses(struct submitter *q, struct transfer *t, struct arena *texts,
                 !rejection_has(&r, FIELD_RDFI))) {
         note_participant(q, t, texts, out, &r);
     }
+    struct span own = r.code == REJECT_NONE ? find_own_file(q, t, texts, &r) : SPAN_NONE;
     if (r.code == REJECT_NONE || may_have_answer(q, t)) {
         return false;
     }
     *out = (struct submit_result){.id = t->id, .shard = q->env->routing_number};
     submit_result_reject(out, &r, texts);
+    out->duplicate_of = own;
     return true;
 }

@@ -1,6 +1,8 @@
 #include "shard/duties/note.h"
 
 #include <stdio.h>
+#include <string.h>
+#include <strings.h>
 
 #include "shard/ach/import/intake.h"
 #include "shard/ach/build/order.h"
@@ -8,11 +10,61 @@
 #include "shard/ach/calendar/window.h"
 #include "shard/state/transfers/recheck.h"
 #include "shard/state/transfers/reversal.h"
+#include "shard/ach/calendar/effective.h"
+#include "shard/duties/reversal.h"
+
+static bool starts_with(struct span text, const char *word)
+{
+    return text.n >= strlen(word) && strncasecmp((const char *)text.p, word, strlen(word)) == 0;
+}
+
+static bool starts_with_any(struct span text, const char *const *words)
+{
+    while (*words != NULL && !starts_with(text, *words)) {
+        words++;
+    }
+    return *words != NULL;
+}
+
+/* Nacha requires PAYROLL on PPD credits for wages, and PURCHASE on debits for online purchases. Only the originator knows
+ * what a payment is for, so a missing one is noted only if the description suggests it. */
+static unsigned note_description(const struct transfer *t)
+{
+    static const char *const wages[] = {"PAYROLL", "SALAR", "WAGE", "PAYCHECK", "BONUS", NULL};
+    static const char *const purchases[] = {"PURCHASE", "ORDER", "CHECKOUT", "SHOP", NULL};
+    struct span d = t->entry_description;
+    bool is_credit = t->side == SIDE_CREDIT;
+
+    if (is_credit && t->sec == SEC_PPD && starts_with_any(d, wages)) {
+        return d.n >= strlen("PAYROLL") && memcmp(d.p, "PAYROLL", strlen("PAYROLL")) == 0
+                   ? 0
+                   : NOTE_PAYROLL_MISSING;
+    }
+    if (!is_credit && t->sec == SEC_WEB && starts_with_any(d, purchases)) {
+        return starts_with(d, "PURCHASE") ? 0 : NOTE_PURCHASE_MISSING;
+    }
+    if (is_credit) {
+        return starts_with(d, "PURCHASE") ? NOTE_PURCHASE_MISUSED : 0;
+    }
+    /* A debit of a company's account, or in its NACHA file, is usually what funds the payroll. */
+    bool may_fund = t->sec == SEC_CCD || t->sec == SEC_CTX || ach_intake_is_payment(t->id);
+    return starts_with(d, "PAYROLL") && !may_fund ? NOTE_PAYROLL_MISUSED : 0;
+}
+
+unsigned note_content(const struct submitter *q, const struct transfer *t)
+{
+    const struct zone *zone = q->env->settings->zone;
+    bool is_stale = zone != NULL && !day_is_none(t->effective_date) &&
+                    effective_days_past(t, zone_local(zone, duty_now_ms(q->env)).day) > STALE_DAYS;
+
+    return (transfer_is_zero_dollar(t) ? NOTE_NO_MONEY : 0u) | (is_stale ? NOTE_STALE : 0u) |
+           (t->dishonors == 0 ? note_description(t) : 0u);
+}
 
 /* A forecast, of which the last one is kept: payments come in thousands, and most of them go when
  * the one before does. */
-static enum sg_err ask(struct submitter *q, const struct transfer *t, struct day not_before,
-                       struct forecast *out)
+static enum sg_err ask(struct submitter *q, const struct transfer *t, struct span stream,
+                       struct day not_before, struct forecast *out)
 {
     const struct duty_settings *d = q->env->settings;
     int64_t open_ms = windows_open_ms(q->windows);
@@ -24,13 +76,13 @@ static enum sg_err ask(struct submitter *q, const struct transfer *t, struct day
                                  .wanted = t->effective_date,
                                  .side = day_is_none(t->effective_date) ? SIDE_NONE : t->side,
                                  .same_day = effective_wants_same_day(&d->s, t),
-                                 .stream = stream_of(&d->s, SPAN_NONE, t)};
+                                 .stream = stream_of(&d->s, stream, t)};
     if (now.version != last->version || now.open_ms != last->open_ms || now.closed != last->closed ||
         now.wanted.n != last->wanted.n || now.side != last->side || now.same_day != last->same_day ||
         now.stream != last->stream) {
         int64_t from_ms = now.open_ms;
         do {
-            now.err = forecast_transfer(&d->s, d->zone, t, from_ms, &now.forecast);
+            now.err = forecast_in_stream(&d->s, d->zone, t, now.stream, from_ms, &now.forecast);
             from_ms = now.forecast.window.close_ms + 1;
         } while (now.err == SG_OK && windows_is_closed(q->windows, &now.forecast.window));
         *last = now;
@@ -64,7 +116,7 @@ static bool date_behind_prenote(struct submitter *q, struct arena *a, struct tra
     duty_read_end(&r);
     if (err == SG_OK && row.state == TRANSFER_PENDING) {
         err = transfer_decode(row.encoded, a, &prenote);
-        err = err == SG_OK ? ask(q, &prenote, DAY_NONE, &f) : err;
+        err = err == SG_OK ? ask(q, &prenote, row.stream, DAY_NONE, &f) : err;
         row.state = TRANSFER_SEALED;
         row.effective = err == SG_OK ? f.effective.day : DAY_NONE;
     }
@@ -84,14 +136,21 @@ unsigned note_outlook(struct submitter *q, const struct transfer *t, struct aren
     if (d->zone == NULL) {
         return 0;
     }
-    if (t->after_prenote.n > 0) {
+    struct span stream = SPAN_NONE;
+    if (transfer_is_answer(t) || t->retries.n > 0) {
+        dated = *t;
+        t = &dated;
+        if (reversal_follow(q->env, &dated, a, &stream) != SG_OK) {
+            return 0;
+        }
+    } else if (t->after_prenote.n > 0) {
         dated = *t;
         t = &dated;
         if (d->s.shard.windows_count == 0 || !date_behind_prenote(q, a, &dated, &not_before)) {
             return 0;
         }
     }
-    bool is_known = d->s.shard.windows_count > 0 && ask(q, t, not_before, &f) == SG_OK &&
+    bool is_known = d->s.shard.windows_count > 0 && ask(q, t, stream, not_before, &f) == SG_OK &&
                     duty_time_is_sane(f.window.close_ms);
     if (is_known) {
         r->window = arena_dup(a, d->s.shard.windows[f.window.window].name);
@@ -202,6 +261,19 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
     const char *const parts[] = {
         (notes & NOTE_BLANKS) != 0 ? "blanks were removed from the account" : "",
         (notes & NOTE_NO_MONEY) != 0 ? "the amount is 0: it tells the addenda and moves no money" : "",
+        (notes & NOTE_STALE) != 0 && r->outcome == OUTCOME_ACCEPTED
+            ? "effective_date is more than a week in the past, so it gets the next possible date"
+            : "",
+        (notes & NOTE_PAYROLL_MISSING) != 0
+            ? "Nacha requires the description PAYROLL, in upper case, on PPD credits for wages"
+            : "",
+        (notes & NOTE_PAYROLL_MISUSED) != 0 ? "the description PAYROLL is for credits, and this is a debit"
+                                            : "",
+        (notes & NOTE_PURCHASE_MISSING) != 0
+            ? "Nacha requires the description PURCHASE on debits for online purchases of goods"
+            : "",
+        (notes & NOTE_PURCHASE_MISUSED) != 0 ? "the description PURCHASE is for debits, and this is a credit"
+                                             : "",
         (notes & NOTE_OVER_MAX) != 0 ? "over limits.same_day_max_cents: it settles on the next banking day"
                                      : "",
         (notes & NOTE_SAME_DAY_LATE) != 0 && !r->held
@@ -210,7 +282,7 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
         r->outcome == OUTCOME_ACCEPTED && !r->held ? crowd : "",
         twin,
         span_cstr(r->note, bank, sizeof bank)};
-    char text[768] = "";
+    char text[1024] = "";
     size_t n = 0;
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         if (parts[i][0] != '\0') {

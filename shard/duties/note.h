@@ -8,8 +8,16 @@ enum note {
     NOTE_BLANKS = 1,        /* Its account came with blanks, which are gone. */
     NOTE_OVER_MAX = 2,      /* Same-day, and over same_day_max. */
     NOTE_SAME_DAY_LATE = 4, /* Same-day, and too late for that. */
-    NOTE_NO_MONEY = 8       /* Remittance data alone: perhaps the amount was forgotten. */
+    NOTE_NO_MONEY = 8,      /* Remittance data alone: perhaps the amount was forgotten. */
+    NOTE_STALE = 16,        /* Its effective date is more than STALE_DAYS in the past. */
+    NOTE_PAYROLL_MISSING = 32,
+    NOTE_PAYROLL_MISUSED = 64,
+    NOTE_PURCHASE_MISSING = 128,
+    NOTE_PURCHASE_MISUSED = 256
 };
+
+/* Return the bits of enum note for t's amount, effective date and description. */
+unsigned note_content(const struct submitter *q, const struct transfer *t);
 
 /* When does what is proposed now go, as far as is known? Fills window, closes_ms and effective_day of r,
  * with texts from the arena, or leaves them empty: where windows are closed by hand, and behind a prenote, which

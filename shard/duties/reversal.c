@@ -25,6 +25,39 @@ enum sg_err reversal_complete(struct duty_env *e, struct transfer *t, struct are
     return err;
 }
 
+enum sg_err reversal_follow(struct duty_env *e, struct transfer *t, struct arena *a, struct span *stream)
+{
+    struct duty_read r;
+    struct transfer_row original;
+    const char *why; /* Apply gives this answer. */
+    enum sg_err err = duty_read_begin(&r, e->kv, e->routing_number.n);
+
+    *stream = SPAN_NONE;
+    if (err != SG_OK) {
+        return err;
+    }
+    err = reversal_stream(&r.rows, &e->settings->s, t, a, stream, &why);
+    if (err == SG_OK && t->reverses.n > 0 &&
+        (err = state_transfer_by_id(&r.rows, t->reverses, a, &original)) == SG_OK) {
+        reversal_date(&e->settings->s, &original, t);
+    }
+    duty_read_end(&r);
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+/* Return NULL, which has every window, if the original cannot be read. */
+static const struct stream_settings *stream_behind(struct duty_env *e, const struct transfer *t)
+{
+    struct arena a = ARENA_INIT;
+    struct transfer dated = *t;
+    struct span name = SPAN_NONE;
+    enum sg_err err = e->settings->s.shard.streams_count == 0 ? SG_OK : reversal_follow(e, &dated, &a, &name);
+    const struct stream_settings *stream = err == SG_OK ? stream_of(&e->settings->s, name, t) : NULL;
+
+    arena_release(&a);
+    return stream;
+}
+
 uint32_t reversal_leaves_day(const struct windows *w, const struct transfer *transfers, size_t count)
 {
     const struct duty_settings *d = w->env->settings;
@@ -36,7 +69,7 @@ uint32_t reversal_leaves_day(const struct windows *w, const struct transfer *tra
         if (transfer_original(t).n == 0 && t->dishonors == 0) {
             continue;
         }
-        const struct stream_settings *stream = stream_of(&d->s, SPAN_NONE, t);
+        const struct stream_settings *stream = stream_behind(w->env, t);
         if (leaves != 0 && stream == last) {
             continue;
         }

@@ -14,4 +14,8 @@ MUST_USE enum sg_err reversal_complete(struct duty_env *e, struct transfer *t, s
  * are of several the latest. 0: the day is not known, for want of the time zone or of a clock that shows a possible year. */
 uint32_t reversal_leaves_day(const struct windows *w, const struct transfer *transfers, size_t count);
 
+/* For a forecast: give a reversal its earliest date, and set *stream as reversal_stream() does. SG_CORRUPT, SG_IO. */
+MUST_USE enum sg_err reversal_follow(struct duty_env *e, struct transfer *t, struct arena *a,
+                                     struct span *stream);
+
 #endif

@@ -8,6 +8,7 @@
 #include "shard/duties/note.h"
 #include "shard/duties/reversal.h"
 #include "shard/duties/tracing.h"
+#include "shard/duties/replay.h"
 
 #define TRANSFER_OVERHEAD_BYTES (96 + CIPHER_OVERHEAD_BYTES) /* All but texts, of an encoded one, at most. */
 
@@ -19,6 +20,8 @@ struct answers {
     uint64_t after_index;     /* The queue's answered_index when it came. */
     bool is_kept;             /* By who asked: submitter_keep(). */
     size_t more_errors_bytes; /* Of its results so far. */
+    bool
+        is_in_review; /* It is in the queue a second time, for its payments whose ids are taken (replay.h). */
     struct submit_result results[];
 };
 
@@ -119,8 +122,41 @@ static void end_run(struct task *task)
     }
 }
 
+static void queue_push(struct submitter *q, struct shard_submit *s)
+{
+    s->next = NULL;
+    q->queue_bytes += s->size_bytes;
+    if (q->tail != NULL) {
+        q->tail->next = s;
+    } else {
+        q->head = s;
+    }
+    q->tail = s;
+    duty_wake(q->env, DUTY_SUBMIT);
+}
+
+static bool needs_review(const struct submitter *q, struct shard_submit *s)
+{
+    const struct answers *a = answers_of(s);
+    bool has_conflict = false;
+
+    for (size_t i = 0; !has_conflict && i < s->transfers_count; i++) {
+        has_conflict = a->results[i].code == REJECT_ID_USED;
+    }
+    return has_conflict && q->leads && a->err == SG_OK && !a->is_in_review;
+}
+
 static void end_soon(struct submitter *q, struct shard_submit *s)
 {
+    if (needs_review(q, s)) {
+        answers_of(s)->is_in_review = true;
+        answers_of(s)->after_index = q->answered_index;
+        s->proposed_count = 0;
+        s->answered_count = 0;
+        s->size_bytes = 0;
+        queue_push(q, s);
+        return;
+    }
     s->next = NULL;
     *q->ended_tail = s;
     q->ended_tail = &s->next;
@@ -195,14 +231,7 @@ void submitter_add(struct submitter *q, struct shard_submit *s)
         end_soon(q, s);
         return;
     }
-    q->queue_bytes += s->size_bytes;
-    if (q->tail != NULL) {
-        q->tail->next = s;
-    } else {
-        q->head = s;
-    }
-    q->tail = s;
-    duty_wake(q->env, DUTY_SUBMIT);
+    queue_push(q, s);
 }
 
 /* --- One entry ------------------------------------------------------------ */
@@ -260,26 +289,61 @@ static void entry_add_part(struct submit_entry *e, struct shard_submit *s, size_
     e->parts[e->parts_count++] = (struct part){s, first, e->count - first};
 }
 
+/* Return true if rows do not show all that was answered before s came. submitter_applied() then wakes the queue. */
+static bool awaits_rows(struct submitter *q, struct shard_submit *s)
+{
+    if (q->shown_index >= answers_of(s)->after_index || q->env->flush == NULL) {
+        return false;
+    }
+    q->awaited_index = answers_of(s)->after_index;
+    q->env->flush(q->env->impl);
+    return true;
+}
+
+/* Return true if t, at place i of a submission in review, is to be proposed again. Otherwise its answer is final. */
+static bool review(struct submitter *q, struct shard_submit *s, size_t i, struct transfer *t)
+{
+    if (s->checked[i].code != REJECT_ID_USED) {
+        return false;
+    }
+    q->lookups_left -= q->lookups_left > 0 ? 1 : 0;
+    if (!replay_review(q->env, t, &answers_of(s)->texts, &s->checked[i])) {
+        limit_errors(answers_of(s), &s->checked[i]);
+        return false;
+    }
+    s->checked[i] = (struct submit_result){.id = t->id};
+    return true;
+}
+
 /* Take from s what fits; refused ones are answered on the way. */
 static void entry_take(struct submitter *q, struct submit_entry *e, struct shard_submit *s)
 {
     size_t first = e->count;
+    bool is_in_review = answers_of(s)->is_in_review;
+
+    if (is_in_review && awaits_rows(q, s)) {
+        return;
+    }
     while (s->proposed_count < s->transfers_count && entry_has_room(e, s) && !is_for_later(q, s) &&
            !judge_awaits_rows(q, &s->transfers[s->proposed_count], answers_of(s)->after_index)) {
         size_t i = s->proposed_count++;
-        size_t size = transfer_size_bytes(&s->transfers[i]);
+        size_t size = is_in_review ? 0 : transfer_size_bytes(&s->transfers[i]);
         s->size_bytes -= size;
         q->queue_bytes -= size;
         struct transfer t = s->transfers[i];
         unsigned notes = judge_packs_account(&t, &answers_of(s)->texts) ? NOTE_BLANKS : 0;
         q->judged_left--;
-        q->lookups_left -= transfer_original(&t).n > 0 ? 1 : 0;
+        if (is_in_review && !review(q, s, i, &t)) {
+            s->answered_count++;
+            continue;
+        }
+        q->lookups_left -= q->lookups_left > 0 && transfer_original(&t).n > 0 ? 1 : 0;
         if (judge_refuses(q, &t, &answers_of(s)->texts, &s->checked[i])) {
             limit_errors(answers_of(s), &s->checked[i]);
             s->answered_count++;
             continue;
         }
-        notes |= transfer_is_zero_dollar(&t) ? NOTE_NO_MONEY : 0;
+        notes |= note_content(q, &t);
         entry_add(e, &t, i, notes | note_outlook(q, &t, &answers_of(s)->texts, &s->checked[i]));
         e->size_bytes += transfer_size_bytes(&t); /* A reversal has grown. */
     }
@@ -332,6 +396,7 @@ static void part_answer(struct submit_entry *e, const struct part *p, const stru
                         : arena_dup(&answers_of(s)->texts, results[i].reason);
         r->more_errors = arena_dup(&answers_of(s)->texts, results[i].more_errors);
         r->prenote = SPAN_NONE;
+        r->duplicate_of = arena_dup(&answers_of(s)->texts, results[i].duplicate_of);
         limit_errors(answers_of(s), r);
         r->stream = arena_dup(&answers_of(s)->texts, results[i].stream);
         r->note = note_text(e->queue, e->asides[i].notes, e->asides[i].twin, r, crowd, &answers_of(s)->texts);
@@ -562,9 +627,7 @@ static enum sg_err entry_try(struct submitter *q, struct submit_entry *e)
 static void dry_run_step(struct submitter *q)
 {
     struct shard_submit *s = q->head;
-    if (q->shown_index < answers_of(s)->after_index && q->env->flush != NULL) {
-        q->awaited_index = answers_of(s)->after_index;
-        q->env->flush(q->env->impl);
+    if (awaits_rows(q, s)) {
         return;
     }
     struct submit_entry *e = entry_new(q);

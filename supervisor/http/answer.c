@@ -6,6 +6,7 @@
 #include "supervisor/http/routes.h"
 #include "supervisor/http/ui/views.h"
 #include "supervisor/verbs/views/view.h"
+#include "supervisor/base/json_text.h"
 
 #define RETRY_AFTER_S 1
 #define TYPE_JSON "application/json"
@@ -109,7 +110,7 @@ static struct bytes text_of(json_t *document)
 {
     struct bytes out = BYTES_NONE;
     CHECK(document != NULL);
-    char *text = json_dumps(document, JSON_COMPACT);
+    char *text = json_text(document, JSON_COMPACT);
     CHECK(text != NULL);
     bytes_append_span(&out, span_str(text));
     bytes_append(&out, "\n", 1);

@@ -1,6 +1,7 @@
 #include "supervisor/input/ach_submission.h"
 
 #include "proto/base/mem.h"
+#include <stdio.h>
 
 bool ach_submission_settings(const struct reply *r, struct arena *a, struct settings *out)
 {
@@ -32,6 +33,56 @@ void ach_submission_begin(struct ach_submission *s, const struct ach_intake *in,
         .shard = shard, .items = items + 1, .count = list->count - 1, .arena = ARENA_INIT};
 }
 
+void ach_submission_probe(struct ach_submission *s, struct ach_intake *in, const struct settings *settings,
+                          struct arena *a)
+{
+    struct transfer_list *list = &s->all.list;
+    struct ach_payments *payments = ach_payments_new(in, settings);
+    struct transfer t;
+    uint64_t line;
+
+    *s = (struct ach_submission){.all.is_dry_run = true};
+    while (settings->level >= LEVEL_STATUS && ach_payments_next(payments, a, &t, &line)) {
+        *transfer_list_add(list) = (struct transfer_item){.line = line, .transfer = t};
+        ach_payments_skip_batch(payments);
+    }
+    ach_payments_free(payments);
+    size_t *items = arena_array(a, list->count, sizeof *items);
+    for (size_t i = 0; i < list->count; i++) {
+        items[i] = i;
+    }
+    s->all.results = arena_array(a, list->count, sizeof *s->all.results);
+    s->rest = (struct submit_batch){
+        .shard = settings->shard.routing_number, .items = items, .count = list->count, .arena = ARENA_INIT};
+}
+
+const struct result *ach_submission_report(const struct ach_submission *s, ach_found found, void *impl)
+{
+    char text[512];
+
+    for (size_t i = 0; i < s->all.list.count; i++) {
+        const struct result *r = &s->all.results[i];
+        if (r->verdict == UNAVAILABLE || r->verdict == REFUSED) {
+            return r;
+        }
+        if (r->duplicate_of.n > 0 && r->verdict != FOLDED) {
+            (void)snprintf(text, sizeof text, "%s" SPAN_FMT,
+                           r->held ? "it would be held as a duplicate: " : "", SPAN_ARG(r->reason));
+            found(impl, &(struct ach_finding){
+                            .line = s->all.list.items[i].line, .rule = ACH_RULE_PAYMENT, .text = text});
+        }
+    }
+    return NULL;
+}
+
+bool ach_is_other_company(struct span more_errors)
+{
+    enum transfer_field field;
+    struct span message;
+
+    return rejection_next(&more_errors, &field, &message) && field == FIELD_ORIGINATOR;
+}
+
 /* Is the file over with its first payment? That was cancelled, by itself or with the file that it went into. One that
  * alone was refused, by a program that screens payments, say, was of this file all the same. */
 static bool is_over(const struct result *first)
@@ -57,7 +108,9 @@ struct result ach_result_of_rest(struct result *first, const struct ach_intake *
         /* No word of another modifier: under that the same file would be paid again. */
         reason = span_str(REASON_TOO_OLD "not sent, as this file was accepted before: see its first payment");
         return (struct result){.verdict = REJECTED, .reason = reason, .code = REJECT_TOO_OLD};
-    } else if (first->verdict == REJECTED) {
+    } else if (first->code == REJECT_ID_USED && ach_is_other_company(first->more_errors)) {
+        first->reason = span_str(REASON_ID_USED "with other content: " ACH_OTHER_COMPANY);
+    } else if (first->verdict == REJECTED && first->duplicate_of.n == 0) {
         const char *ids =
             in->shard_key[0] != '\0'
                 ? "a file comes again with the payments and the shard key that it had, and another "

@@ -32,6 +32,20 @@ const char *ach_submission_outcome(const struct ach_submission *s);
 /* Also of one that never began. */
 void ach_submission_release(struct ach_submission *s);
 
+/* Begin a dry run of the first payment of each batch of a file that was judged under these settings, to find duplicates. Send
+ * s->rest, which is empty below LEVEL_STATUS. Then ach_submission_report() adds a finding for each duplicate. It returns a
+ * result that says why the leader could not check the file, or NULL. */
+void ach_submission_probe(struct ach_submission *s, struct ach_intake *in, const struct settings *settings,
+                          struct arena *a);
+const struct result *ach_submission_report(const struct ach_submission *s, ach_found found, void *impl);
+
+/* Return true if the further errors of a first payment say that the file's id belongs to another company's file. */
+bool ach_is_other_company(struct span more_errors);
+#define ACH_OTHER_COMPANY                                                                             \
+    "another company's file has the same id. Do not cancel that one: give this file another file ID " \
+    "modifier, or "                                                                                   \
+    "in the achgateway API another id"
+
 /* The same decisions, for a sender that does not hold the whole file. */
 
 /* Return the result that all other payments have because of the first one's, or NOT_SENT if they are to be sent. May

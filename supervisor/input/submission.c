@@ -177,6 +177,7 @@ static void take_results(struct submission *s, struct submit_batch *b, size_t fr
                                    .refused = r->refused,
                                    .code = r->code,
                                    .field = r->field,
+                                   .duplicate_of = arena_dup(&b->arena, r->duplicate_of),
                                    .more_errors = arena_dup(&b->arena, r->more_errors)}
                  : (struct result){.verdict = UNKNOWN,
                                    .reason = span_str("the answer was for another id: submit it again")};
@@ -279,6 +280,9 @@ static void result_write(const struct transfer_item *item, const struct result *
     if (r->state != SUBMIT_STATE_NONE || r->held) {
         const char *state = r->held ? transfer_state_name(TRANSFER_HELD) : submit_state_name(r->state);
         json_out_text(o, "state", span_str(state));
+    }
+    if (r->duplicate_of.n > 0) {
+        json_out_text(o, "duplicate_of", r->duplicate_of);
     }
     if (r->note.n > 0) {
         json_out_text(o, "note", r->note);

@@ -32,6 +32,7 @@ struct result {
     enum reject_code code;
     enum transfer_field field;
     struct span more_errors;
+    struct span duplicate_of;
 };
 
 struct submission {

@@ -1,4 +1,5 @@
 #include "supervisor/verbs/json.h"
+#include "supervisor/base/json_text.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,7 +9,7 @@
 static char *compact(json_t *document)
 {
     CHECK(document != NULL);
-    char *text = json_dumps(document, JSON_COMPACT);
+    char *text = json_text(document, JSON_COMPACT);
     json_decref(document);
     CHECK(text != NULL);
     return text;

@@ -8,6 +8,7 @@
 #include "proto/base/keyring.h"
 #include "supervisor/webhooks/inbound_letter.h"
 #include "supervisor/verbs/views/view.h"
+#include "supervisor/base/json_text.h"
 
 #define ID_BYTES 16
 #define SECRET_PREFIX "whsec_"
@@ -51,7 +52,7 @@ static json_t *receipt_json(const struct receipt *r, const char *node)
 static void put_json(json_t *o, struct bytes *out)
 {
     CHECK(o != NULL);
-    char *text = json_dumps(o, JSON_COMPACT);
+    char *text = json_text(o, JSON_COMPACT);
     CHECK(text != NULL);
     bytes_append(out, text, strlen(text));
     free(text); /* jansson's own allocator. */

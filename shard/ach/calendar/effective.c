@@ -45,3 +45,10 @@ bool effective_entry_date(const struct settings *s, const struct transfer *t, st
     *out = (struct effective){.day = calendar_roll(calendar, wanted), .same_day = false};
     return true;
 }
+
+uint32_t effective_days_past(const struct transfer *t, struct day today)
+{
+    return day_is_none(t->effective_date) || t->effective_date.n >= today.n
+               ? 0
+               : (uint32_t)(today.n - t->effective_date.n);
+}

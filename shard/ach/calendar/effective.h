@@ -43,4 +43,7 @@ struct day effective_first_day(const struct settings *s, const struct transfer *
 bool effective_entry_date(const struct settings *s, const struct transfer *t, struct processing p,
                           struct effective *out);
 
+/* Return how many days t's effective date is before today, or 0. */
+uint32_t effective_days_past(const struct transfer *t, struct day today);
+
 #endif

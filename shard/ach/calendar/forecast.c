@@ -5,10 +5,16 @@
 enum sg_err forecast_transfer(const struct settings *s, const struct zone *zone, const struct transfer *t,
                               int64_t from_ms, struct forecast *out)
 {
+    return forecast_in_stream(s, zone, t, stream_of(s, SPAN_NONE, t), from_ms, out);
+}
+
+enum sg_err forecast_in_stream(const struct settings *s, const struct zone *zone, const struct transfer *t,
+                               const struct stream_settings *stream, int64_t from_ms, struct forecast *out)
+{
     struct day today = zone_local(zone, from_ms).day;
     struct day first = effective_first_day(s, t, today);
     int64_t first_ms = first.n > today.n ? zone_unix_ms(zone, first, 0) : from_ms;
-    enum sg_err err = window_next_of(s, stream_of(s, SPAN_NONE, t), zone, first_ms, &out->window);
+    enum sg_err err = window_next_of(s, stream, zone, first_ms, &out->window);
     if (err != SG_OK) {
         return err;
     }

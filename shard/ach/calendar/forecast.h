@@ -16,4 +16,9 @@ struct forecast {
 MUST_USE enum sg_err forecast_transfer(const struct settings *s, const struct zone *zone,
                                        const struct transfer *t, int64_t from_ms, struct forecast *out);
 
+/* Forecast a payment whose stream is already decided. stream is NULL if the shard has none. */
+MUST_USE enum sg_err forecast_in_stream(const struct settings *s, const struct zone *zone,
+                                        const struct transfer *t, const struct stream_settings *stream,
+                                        int64_t from_ms, struct forecast *out);
+
 #endif

@@ -151,6 +151,9 @@ static void header_look(struct ach_intake *in, struct span line)
     while (destination.n > 0 && destination.p[destination.n - 1] == ' ') {
         destination.n--;
     }
+    if (destination.n == FH_DESTINATION_SIZE && destination.p[0] == '0') { /* A zero in place of the blank. */
+        destination = span_of(destination.p + 1, destination.n - 1);
+    }
     if (aba_parse(destination, &in->destination, NULL) != SG_OK) {
         in->destination.n = 0;
     }
@@ -163,6 +166,7 @@ enum sg_err ach_intake_open(struct ach_intake *in, struct ach_content file, ach_
     *in = (struct ach_intake){.file = file, .forgiven = forgiven, .found = found, .impl = impl};
     struct sieve sieve = {.in = in};
     struct ach_check check;
+    uint8_t header[ACH_RECORD_SIZE] = {0};
     struct sha256_part records = sha256_begin(); /* However it was saved, it is the same file. */
     ach_check_begin(&check, DAY_NONE, sift, &sieve);
     for (struct span rest = file.all; ach_check_next(&check, &rest, true, &sieve.line);) {
@@ -172,6 +176,11 @@ enum sg_err ach_intake_open(struct ach_intake *in, struct ach_content file, ach_
         }
         if (check.records_count == 1) {
             header_look(in, record);
+        }
+        if (record.n >= ACH_RECORD_SIZE && record.p[0] == '1') {
+            memcpy(header, record.p, sizeof header);
+        } else if (record.n >= ACH_RECORD_SIZE && record.p[0] == '9' && in->control[0] == '\0') {
+            fingerprint_of_records(header, record.p, in->control);
         }
         batch_look(in, check.line, record);
         ach_content_pass(&file, check.line, rest);

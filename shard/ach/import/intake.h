@@ -16,6 +16,7 @@
 #include "proto/transfer.h"
 #include "shard/ach/verify/check.h"
 #include "shard/ach/format/parse.h"
+#include "shard/ach/import/fingerprint.h"
 
 /* Rules by which a file may be wrong and be taken all the same, when who hands it in names them: what they
  * forgive is written anew or decided by ach_build(). Counts, totals and the order of records are not among them,
@@ -47,6 +48,8 @@ bool ach_intake_is_file(struct span id);
 bool ach_intake_is_payment(struct span id);
 /* And of its first one, with which a file stands and falls. */
 bool ach_intake_is_first(struct span id);
+/* Split the id of such a payment into the id of its file and its place there. Return false for any other id. */
+bool ach_intake_split(struct span id, struct span *file, uint64_t *place);
 /* Of a payment whose file has a name of its sender's: that name, and the entry's place; false: it is of no such file. */
 bool ach_intake_is_named(struct span id, struct span *name, uint64_t *place);
 
@@ -73,6 +76,7 @@ struct ach_intake {
     struct ach_content file;
     bool keeps_traces;
     struct sha256 sha256;
+    char control[FINGERPRINT_FILE_SIZE];
     ach_rule_set forgiven;
     ach_rule_set used; /* Of these, what the file alone had need of. */
     ach_found found;
@@ -94,7 +98,7 @@ struct span ach_intake_key(struct span metadata);
 /* Its payments, which settings (with their level) accept one by one; in->transfers and what it points to
  * lie in the arena. Each has its place in the file in its metadata: {"ach_file", "shard_key"?, "sha256", "entries", "batch", "trace",
  * "descriptive_date"?, "company_name"?, "company_data"?}, the last two where the originator's are others; the hash
- * is of the records without line ends.
+ * is of the records without line ends. From LEVEL_STATUS on the members of fingerprint.h follow.
  * SG_INVALID: there were findings; in->transfers is undefined. */
 MUST_USE enum sg_err ach_intake_payments(struct ach_intake *in, const struct settings *s, struct arena *a);
 /* Judge the payments as ach_intake_payments() does, and keep none of them. */
@@ -106,5 +110,8 @@ struct ach_payments *ach_payments_new(struct ach_intake *in, const struct settin
 void ach_payments_free(struct ach_payments *p);
 /* Read the next payment, whose texts lie in a, and the line of its entry. Return false after the last one. */
 bool ach_payments_next(struct ach_payments *p, struct arena *a, struct transfer *out, uint64_t *line);
+
+/* Make the next call of ach_payments_next() skip the rest of the batch that was read last. */
+void ach_payments_skip_batch(struct ach_payments *p);
 
 #endif

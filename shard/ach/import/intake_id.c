@@ -83,6 +83,11 @@ bool ach_intake_is_payment(struct span id)
     return split(id, &file, &place) && ach_intake_is_file(file);
 }
 
+bool ach_intake_split(struct span id, struct span *file, uint64_t *place)
+{
+    return split(id, file, place) && ach_intake_is_file(*file);
+}
+
 bool ach_intake_is_first(struct span id)
 {
     struct span file;

@@ -11,6 +11,7 @@
 #include "shard/ach/rules/refusal.h"
 #include "shard/ach/format/text.h"
 #include "shard/ach/rules/validate.h"
+#include "proto/level.h"
 
 #define WHY_SIZE 320
 
@@ -20,6 +21,7 @@ struct company {
     const struct originator_settings *originator;
     struct day effective;
     struct day creation; /* Of the file. */
+    struct digest hash;  /* fingerprint_add(); zeros: its payments carry none. */
     bool same_day;
     bool is_renamed; /* The originator's name or discretionary data are others. */
     bool is_told;    /* Something about its header, which is wrong with each of them. */
@@ -168,7 +170,7 @@ static void add_text(struct bytes *json, const char *key, struct span text)
 
 /* Where it came from, and what of its batch has no place in a payment. */
 static struct span metadata_of(const struct ach_intake *in, const struct company *c,
-                               const struct ach_parsed_entry *e, struct arena *a)
+                               const struct ach_parsed_entry *e, bool is_first, struct arena *a)
 {
     struct bytes json = BYTES_NONE;
     char sha256[2 * SHA256_SIZE + 1];
@@ -181,6 +183,11 @@ static struct span metadata_of(const struct ach_intake *in, const struct company
     if (c->is_renamed) {
         add_text(&json, "company_name", c->batch->company_name);
         add_text(&json, "company_data", c->batch->discretionary);
+    }
+    if (!digest_is_none(&c->hash)) {
+        add_text(&json, FINGERPRINT_BATCH_KEY,
+                 span_str(hex_text(span_of(c->hash.b, BATCH_PRINT_SIZE), sha256)));
+        add_text(&json, FINGERPRINT_FILE_KEY, is_first ? span_str(in->control) : SPAN_NONE);
     }
     bytes_printf(&json, "}");
     struct span text = arena_dup(a, span_bytes(&json));
@@ -249,7 +256,12 @@ struct ach_payments {
     struct ach_intake *in;
     const struct settings *settings;
     struct ach_walk *walk;
-    bool is_judging; /* The first pass: it reports findings and adds up the totals. */
+    /* A second walk runs one batch ahead, to hash it. NULL: payments carry no fingerprints. */
+    struct ach_walk *ahead;
+    const struct ach_parsed_batch *ahead_batch; /* What it has read last, and not hashed yet; or NULL. */
+    const struct ach_parsed_entry *ahead_entry;
+    size_t skipped_line; /* Of the batch whose remaining entries are skipped; 0: none. */
+    bool is_judging;     /* The first pass: it reports findings and adds up the totals. */
     size_t count;
     size_t batch_line;      /* Of the batch that company describes. */
     struct company company; /* Its batch is NULL if that is refused. */
@@ -300,6 +312,7 @@ static void take_entry(struct ach_payments *p, const struct ach_parsed_entry *re
     struct company *c = &p->company;
     const struct ach_parsed_entry e = entry_copy(read, a);
     enum sec sec = sec_parse(c->batch->sec);
+    bool is_first = p->count == 0;
     *t = (struct transfer){.id = span_str(arena_printf(a, "%s-%zu", in->id, ++p->count)),
                            .routing_number = p->settings->shard.routing_number,
                            .sec = sec != SEC_NONE ? sec : sec_parse_passed(c->batch->sec),
@@ -311,7 +324,7 @@ static void take_entry(struct ach_payments *p, const struct ach_parsed_entry *re
                            .same_day = c->same_day,
                            .effective_date = c->effective,
                            .addenda_count = e.addenda_count,
-                           .metadata = metadata_of(in, c, &e, a)};
+                           .metadata = metadata_of(in, c, &e, is_first, a)};
     if ((t->sec == SEC_WEB || t->sec == SEC_TEL) &&
         (span_is(e.discretionary, "R") || span_is(e.discretionary, "S"))) {
         t->payment_type = (char)e.discretionary.p[0];
@@ -341,6 +354,31 @@ static void take_entry(struct ach_payments *p, const struct ach_parsed_entry *re
     t->trace_sequence = kept_trace(p, &e);
 }
 
+static void stop_hashing(struct ach_payments *p)
+{
+    if (p->ahead != NULL) {
+        ach_walk_free(p->ahead);
+        p->ahead = NULL;
+    }
+}
+
+/* The other walk reports what cannot be read. */
+static struct digest hash_batch(struct ach_payments *p, size_t line)
+{
+    struct digest sum = {.b = {0}};
+    char why[WHY_SIZE];
+
+    while (p->ahead != NULL && (p->ahead_batch == NULL || p->ahead_batch->line <= line)) {
+        if (p->ahead_batch != NULL && p->ahead_batch->line == line && p->ahead_entry != NULL) {
+            fingerprint_add(&sum, p->ahead_batch, p->ahead_entry);
+        }
+        if (ach_walk_next(p->ahead, &p->ahead_batch, &p->ahead_entry, why, sizeof why) != SG_OK) {
+            stop_hashing(p);
+        }
+    }
+    return sum;
+}
+
 static void take_batch(struct ach_payments *p, const struct ach_parsed_batch *b)
 {
     p->batch_line = b->line;
@@ -355,6 +393,7 @@ static void take_batch(struct ach_payments *p, const struct ach_parsed_batch *b)
             (int)b->sec.n, b->sec.n > 0 ? (const char *)b->sec.p : "");
     } else {
         p->company = company_of(p->in, p->settings, ach_walk_file(p->walk), b);
+        p->company.hash = hash_batch(p, b->line);
     }
 }
 
@@ -377,6 +416,7 @@ struct ach_payments *ach_payments_new(struct ach_intake *in, const struct settin
     *p = (struct ach_payments){.in = in,
                                .settings = s,
                                .walk = ach_walk_new(in->file),
+                               .ahead = s->level >= LEVEL_STATUS ? ach_walk_new(in->file) : NULL,
                                .trace_prefix = prefix,
                                .last_trace = prefix};
     return p;
@@ -384,8 +424,14 @@ struct ach_payments *ach_payments_new(struct ach_intake *in, const struct settin
 
 void ach_payments_free(struct ach_payments *p)
 {
+    stop_hashing(p);
     ach_walk_free(p->walk);
     mem_free(p);
+}
+
+void ach_payments_skip_batch(struct ach_payments *p)
+{
+    p->skipped_line = p->batch_line;
 }
 
 bool ach_payments_next(struct ach_payments *p, struct arena *a, struct transfer *out, uint64_t *line)
@@ -398,7 +444,9 @@ bool ach_payments_next(struct ach_payments *p, struct arena *a, struct transfer 
         if (batch->line != p->batch_line) {
             take_batch(p, batch);
         }
-        if (entry != NULL && p->company.batch != NULL) {
+        if (entry != NULL && batch->line == p->skipped_line) {
+            p->count++;
+        } else if (entry != NULL && p->company.batch != NULL) {
             take_entry(p, entry, a, out);
             *line = entry->line;
             return true;
@@ -437,6 +485,9 @@ static enum sg_err judge_all(struct ach_intake *in, const struct settings *s, st
     uint64_t line;
     char aba[ABA_TEXT_SIZE];
     p->is_judging = true;
+    if (in->transfers == NULL) {
+        stop_hashing(p); /* These payments are not sent. */
+    }
     in->keeps_traces = s->shard.keep_traces;
     if (in->destination.n != 0 && in->destination.n != s->shard.routing_number.n) {
         check_tell(intake_at(in, 1), ACH_RULE_DESTINATION, COLUMN(FH_DESTINATION),

@@ -166,10 +166,12 @@ static enum sg_err rules_check(const struct shard_settings *s, char *why, size_t
                 return text_fail(why, why_size, "hold_when: two rules have the same name");
             }
         }
-        if (rule->over.n == 0 && rule->a_day == 0 && !rule->first_payment && !rule->changed_account) {
-            return text_fail(why, why_size,
-                             "hold_when: a rule needs amount_over, first_payment, changed_account or "
-                             "per_receiver_per_day; key hold is for all of an originator");
+        if (rule->over.n == 0 && rule->a_day == 0 && rule->days_past == 0 && !rule->first_payment &&
+            !rule->changed_account) {
+            return text_fail(
+                why, why_size,
+                "hold_when: a rule needs amount_over, days_past, first_payment, changed_account or "
+                "per_receiver_per_day; key hold is for all of an originator");
         }
     }
     return SG_OK;

@@ -223,6 +223,11 @@ static enum sg_err contested(struct matching *m, struct transfer_row *row)
     return store_put_transfer(m->a->rows, row, &m->a->scratch);
 }
 
+static bool is_unreadable_noc(const struct matching *m, const struct command_item *i)
+{
+    return i->kind == ITEM_CHANGE && i->why.n > 0 && m->a->command->level >= LEVEL_STATUS;
+}
+
 /* It is this payment's. */
 static enum sg_err act(struct matching *m, const struct command_item *i, uint64_t number,
                        struct transfer_row *row, const struct transfer *t, enum item_fault *fault)
@@ -231,6 +236,10 @@ static enum sg_err act(struct matching *m, const struct command_item *i, uint64_
     case ITEM_RETURN:
         return returned(m, i, number, row, t);
     case ITEM_CHANGE:
+        /* The payment still has a NOC, so that no correction or payment behind it uses the old data. */
+        if (is_unreadable_noc(m, i)) {
+            *fault = ITEM_FAULT_UNREADABLE;
+        }
         return changed(m, i, number, row, t);
     case ITEM_ENTRY:
         return reconciled(m, row);
@@ -279,6 +288,9 @@ enum sg_err match_item(struct matching *m, const struct command_item *i, uint64_
     uint32_t trace = (uint32_t)(i->original_trace % TRACE_PREFIX);
     arena_reset(&m->scratch);
     *fault = i->kind == ITEM_UNREADABLE ? ITEM_FAULT_UNREADABLE : ITEM_FAULT_UNKNOWN;
+    if (i->is_offset && i->seq == 0 && m->a->command->level >= LEVEL_STATUS) {
+        *fault = ITEM_FAULT_OFFSET;
+    }
     if (i->kind == ITEM_UNREADABLE || i->seq == 0) {
         return SG_OK;
     }
@@ -308,6 +320,9 @@ enum sg_err match_item(struct matching *m, const struct command_item *i, uint64_
     if (err == SG_OK && *fault == ITEM_FAULT_NONE && i->kind == ITEM_RETURN && forgiven == MATCH_STRICT) {
         err = is_reversed(m, &row, &is_back);
         *fault = is_back ? ITEM_FAULT_REVERSED : ITEM_FAULT_NONE;
+    }
+    if (*fault == ITEM_FAULT_NONE && forgiven == MATCH_BY_PERSON && is_unreadable_noc(m, i)) {
+        *fault = ITEM_FAULT_UNREADABLE;
     }
     return err == SG_OK && *fault == ITEM_FAULT_NONE ? act(m, i, number, &row, &t, fault) : err;
 }

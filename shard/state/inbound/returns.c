@@ -27,6 +27,15 @@ const char *item_advice(const struct item_row *item)
         return "if our bank's return was right, insist within two banking days ('returns contest'); else "
                "book it by hand";
     }
+    if (item->fault == ITEM_FAULT_OFFSET) {
+        return item->item.kind == ITEM_RETURN
+                   ? "funding failed: the bank returned the entry on the originator's offset account. The "
+                     "batch's payments are not affected by that. Settle it with the originator and the bank"
+                   : "check the originator's offset account in the configuration";
+    }
+    if (item->item.kind == ITEM_CHANGE && item->fault == ITEM_FAULT_UNREADABLE) {
+        return "ask the bank or the receiver for the correct data, and use them in the next payment";
+    }
     bool can_be_accepted =
         item->item.kind == ITEM_RETURN || item->item.kind == ITEM_CHANGE || item->item.kind == ITEM_ENTRY;
     bool is_of_payment = item->fault != ITEM_FAULT_NONE && item->fault != ITEM_FAULT_UNREADABLE &&
@@ -63,6 +72,7 @@ const char *item_advice(const struct item_row *item)
                "cancel'); "
                "what came back is the old one. If both have this trace number, ask the bank: --as accepted "
                "means the new one";
+    case ITEM_FAULT_OFFSET:
     case ITEM_FAULT_NONE:
     case ITEM_FAULTS:
         break;
@@ -120,7 +130,8 @@ static enum sg_err apply_item(struct matching *m, const struct command_item *i, 
     a->counters.items_count++;
     *odd += row.fault != ITEM_FAULT_NONE;
     row.is_doubt = i->kind == ITEM_RETURN && row.fault != ITEM_FAULT_NONE &&
-                   row.fault != ITEM_FAULT_UNKNOWN && row.fault != ITEM_FAULT_AGAIN;
+                   row.fault != ITEM_FAULT_UNKNOWN && row.fault != ITEM_FAULT_AGAIN &&
+                   row.fault != ITEM_FAULT_OFFSET;
     err = items_put(a, &row);
     err = err == SG_OK ? count_doubt(a, &row, 1, &m->scratch) : err;
     return err == SG_OK && row.fault != ITEM_FAULT_NONE ? except(m, &row) : err;

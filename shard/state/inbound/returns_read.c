@@ -7,6 +7,7 @@
 #include "shard/state/inbound/answer.h"
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/inbound/match.h"
+#include "proto/level.h"
 
 #define RANGES_STEP 64 /* Files looked at before a trace number is looked for among them. */
 #define MEMBERS_KEPT 16
@@ -205,7 +206,8 @@ struct returns_read {
     struct returns_piece *pieces;
     struct arena *arena; /* Of the command. */
     struct command *command;
-    uint64_t odfi;    /* Of this shard. */
+    uint64_t odfi; /* Of this shard. */
+    uint32_t level;
     bool is_incoming; /* By its directory no entry of the file is ours, whichever bank sent it. */
 };
 
@@ -247,6 +249,13 @@ static enum sg_err take_item(struct returns_read *read, const struct ach_item *i
     }
     if (item->kind != ITEM_UNREADABLE) {
         err = find_payment(&read->tracer, item, &out, &is_offset);
+    }
+    if (read->level >= LEVEL_STATUS) {
+        out.is_offset = is_offset && out.original_trace / TRACE_PREFIX == read->odfi;
+        if (item->kind == ITEM_CHANGE && ach_correct(item->reason, item->text).is_unreadable) {
+            out.why =
+                span_str("the corrected data of this NOC do not fit their layout, and cannot be read safely");
+        }
     }
     if (err == SG_OK && !(is_offset && item->kind == ITEM_ENTRY)) {
         c->returns.items[c->returns.items_count++] = out;
@@ -346,10 +355,12 @@ enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, 
     struct inbound_row f;
     struct settings s;
     struct ach_inbound reader;
+    struct counters_row counters;
     bool is_text;
     *c = (struct command){.kind = COMMAND_RETURNS};
     enum sg_err err = state_inbound_next(r, 0, a, &f);
     err = err == SG_OK ? state_settings(r, 0, a, &s) : err;
+    err = err == SG_OK ? store_get_counters(r, &counters) : err;
     if (err != SG_OK) {
         return err;
     }
@@ -359,6 +370,7 @@ enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, 
         f.read = reading->upto;
     }
     struct returns_read read = {.tracer.rows = r,
+                                .level = state_level(&counters),
                                 .pieces = reading->pieces,
                                 .arena = a,
                                 .command = c,

@@ -56,6 +56,8 @@
  *   0x48   seq(8) file(8)             former_row: the payment was in this file, which the bank has rejected
  *   0x49   file(8)                    place(8): its payments are put back, from this one on
  *   0x4a   file(8) other(8)           count(8): so many payments of the lower one went into the higher one
+ *   0x50   fingerprint(16) file id    places(8, 8) of the first and last payment of that batch in the submitted NACHA file,
+ *                                     and the id of the file that it repeats, if any; for ever (duplicate.h)
  *
  * A day is its number with the top bit turned, which sorts days before 1970 first. */
 #ifndef SHARD_STATE_ROWS_KEYS_H
@@ -111,7 +113,8 @@ enum state_table {
     TABLE_BLOCKS_LEFT,
     TABLE_FORMER = 0x48,
     TABLE_REQUEUES,
-    TABLE_LINKS
+    TABLE_LINKS,
+    TABLE_BATCHES = 0x50
 };
 
 #define STATE_KEY_SIZE (1 + FILE_NAME_SIZE_MAX)

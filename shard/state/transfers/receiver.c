@@ -4,6 +4,7 @@
 
 #include "proto/receiver.h"
 #include "shard/ach/import/intake.h"
+#include "shard/ach/calendar/effective.h"
 
 #define ACCOUNT_ROW_SIZE 9 /* Known, last day, payments of that day. */
 #define SHUT_ROW_SIZE 17   /* And the item that shut it. */
@@ -86,13 +87,16 @@ static bool is_of_receiver(const struct hold_rule *rule, const struct receivers 
 static bool is_about(const struct hold_rule *rule, const struct receivers *r, const struct transfer *t)
 {
     return is_of_receiver(rule, r) && (rule->over.n == 0 || t->amount.n > rule->over.n) &&
-           (rule->a_day == 0 || r->last_count >= rule->a_day);
+           (rule->a_day == 0 || r->last_count >= rule->a_day) &&
+           (rule->days_past == 0 || effective_days_past(t, r->day) > rule->days_past);
 }
 
 static struct span say(struct apply *a, const struct hold_rule *rule)
 {
     const char *over = "";
     const char *often = "";
+    const char *past =
+        rule->days_past == 0 ? "" : arena_printf(a->arena, ", dated more than %u days ago", rule->days_past);
     if (rule->over.n != 0) {
         over = arena_printf(a->arena, ", more than %lld.%02lld", (long long)(rule->over.n / 100),
                             (long long)(rule->over.n % 100));
@@ -100,7 +104,7 @@ static struct span say(struct apply *a, const struct hold_rule *rule)
     if (rule->a_day != 0) {
         often = arena_printf(a->arena, ", more than %u payments to this account in a day", rule->a_day);
     }
-    return span_str(arena_printf(a->arena, "rule " SPAN_FMT "%s%s%s%s", SPAN_ARG(rule->name), over,
+    return span_str(arena_printf(a->arena, "rule " SPAN_FMT "%s%s%s%s%s", SPAN_ARG(rule->name), over, past,
                                  rule->first_payment ? ", first payment to this account" : "",
                                  rule->changed_account ? ", the receiver had another account before" : "",
                                  often));

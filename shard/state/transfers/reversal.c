@@ -10,6 +10,7 @@
 #include "shard/ach/format/text.h"
 #include "shard/state/inbound/returns.h"
 #include "shard/state/transfers/facts.h"
+#include "shard/ach/rules/stream.h"
 
 #define NOBODY "no payment of this id was accepted for this routing number"
 
@@ -207,6 +208,21 @@ static enum sg_err as_sent(struct rows *r, const struct transfer_row *row, struc
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
+/* Give a retry the description of the debit that it repeats. If that is gone, the submitter must give one. */
+static enum sg_err first_description(struct rows *r, struct transfer *retry, struct arena *a)
+{
+    struct transfer_row row;
+    struct transfer first;
+
+    if (!is_retry(retry)) {
+        return SG_OK;
+    }
+    enum sg_err err = state_transfer_by_id(r, retry->retries, a, &row);
+    err = err == SG_OK ? store_content(r, &row, a, &first) : err;
+    retry->entry_description = err == SG_OK ? first.entry_description : SPAN_NONE;
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
 enum sg_err reversal_fill(struct rows *r, struct transfer *t, struct arena *a, struct rejection *out)
 {
     struct transfer_row row;
@@ -250,6 +266,10 @@ enum sg_err reversal_fill(struct rows *r, struct transfer *t, struct arena *a, s
         t->side = is_reversal(t) ? other : original.side;
     }
     if (t->entry_description.n == 0) {
+        err = is_correction(t) ? first_description(r, &original, a) : SG_OK;
+        if (err != SG_OK) {
+            return err;
+        }
         t->entry_description = is_reversal(t) ? span_str("REVERSAL")
                                : is_retry(t)  ? span_str("RETRY PYMT")
                                               : original.entry_description;
@@ -589,6 +609,40 @@ enum sg_err reversal_original(struct rows *r, const struct transfer *t, struct a
         }
     }
     return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+enum sg_err reversal_stream(struct rows *r, const struct settings *s, const struct transfer *t,
+                            struct arena *a, struct span *stream, const char **why)
+{
+    struct transfer_row row = {.file = 0};
+    struct file_row file = {.stays = false};
+    struct item_row item;
+    enum sg_err err = SG_OK;
+
+    *stream = SPAN_NONE;
+    *why = NULL;
+    if (s->level < LEVEL_STATUS || s->shard.streams_count == 0 || !(transfer_is_answer(t) || is_retry(t))) {
+        return SG_OK;
+    }
+    if (t->dishonors == 0) {
+        err = state_transfer_by_id(r, transfer_original(t), a, &row);
+    } else if ((err = state_item(r, t->dishonors, a, &item)) == SG_OK && item.item.seq != 0) {
+        err = store_get_transfer(r, item.item.seq, a, &row);
+    }
+    err = err == SG_OK && row.file != 0 ? store_get_file(r, row.file, a, &file) : err;
+    if (err != SG_OK) {
+        return err == SG_NOTFOUND ? SG_OK : err;
+    }
+    const struct stream_settings *taken = stream_of(s, file.seal.stream, t);
+    if (taken != NULL && taken->stays && !file.stays) {
+        *why = arena_printf(a,
+                            "it would go into stream " SPAN_FMT
+                            ", which has upload: never, and would not reach the "
+                            "bank. Configure a stream that uploads it, and submit it again",
+                            SPAN_ARG(taken->name));
+    }
+    *stream = file.seal.stream;
+    return SG_OK;
 }
 
 void reversal_date(const struct settings *s, const struct transfer_row *original, struct transfer *t)

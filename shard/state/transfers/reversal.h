@@ -51,4 +51,9 @@ void reversal_date(const struct settings *s, const struct transfer_row *original
 /* Is its original where it has to be? Behind a prenote, t is then not dated before the days have passed. */
 bool reversal_is_due(const struct settings *s, const struct transfer_row *original, struct transfer *t);
 
+/* From LEVEL_STATUS on, a reversal, retry or dishonor takes its original's stream. Set *stream to that, or to an empty span
+ * if t is routed like a new payment. Set *why if t would never reach the bank that way, else to NULL. SG_CORRUPT, SG_IO. */
+MUST_USE enum sg_err reversal_stream(struct rows *r, const struct settings *s, const struct transfer *t,
+                                     struct arena *a, struct span *stream, const char **why);
+
 #endif

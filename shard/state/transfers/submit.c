@@ -10,6 +10,9 @@
 #include "shard/state/transfers/reversal.h"
 #include "shard/state/rows/tag.h"
 #include "shard/state/transfers/waiting.h"
+#include "shard/state/transfers/duplicate.h"
+#include "shard/ach/import/intake.h"
+#include "shard/ach/calendar/effective.h"
 
 /* What one SUBMIT has done so far. */
 struct state_submission {
@@ -20,7 +23,12 @@ struct state_submission {
     struct reversal_past past;
     struct exposure exposure;
     struct receivers receivers;
-    size_t place; /* Of the transfer at hand. */
+    struct duplicates duplicates;
+    struct span duplicate_of;    /* Of the transfer at hand. */
+    struct span original_stream; /* Of the payment that the transfer at hand answers or retries. */
+    struct span first_stale;     /* The id of the first that was accepted with a stale date, */
+    uint64_t stale_count;        /* and how many were. */
+    size_t place;                /* Of the transfer at hand. */
     struct bytes scratch;
     struct span encoded;      /* Of the transfer at hand. */
     struct block_draft block; /* Of those before it. */
@@ -109,6 +117,7 @@ static enum sg_err answer_folded(struct apply *a, const struct fold_row *fold, s
         answer_unpaid(a, fold, result, row.file != 0 ? SUBMIT_STATE_ABANDONED : SUBMIT_STATE_CANCELLED);
     } else if (err == SG_OK && transfer_is_kept(row.state)) {
         answer_held(a, result, row.held_why);
+        result->duplicate_of = row.duplicate_of;
     }
     result->stream = err == SG_OK ? row.stream : SPAN_NONE;
     return err;
@@ -279,6 +288,7 @@ static enum sg_err store_accepted(struct apply *a, struct state_submission *s, c
         .traced = traced(a, s),
         .prenote = prenote,
         .submitter = submitter(a, s),
+        .duplicate_of = s->duplicate_of,
     };
     struct fold_row fold = {.seq = row.seq, .index = a->index};
     if (a->command->level < LEVEL_BLOCKS) {
@@ -305,15 +315,46 @@ static enum sg_err store_accepted(struct apply *a, struct state_submission *s, c
                : err;
 }
 
+/* A file is refused by its first payment. Once that is accepted, a later batch can only be held. */
+static enum sg_err check_duplicate(struct apply *a, struct state_submission *s, const struct transfer *t,
+                                   const char **refused, struct span *held)
+{
+    enum sg_err err =
+        duplicates_check(a, &s->settings, &s->duplicates, &s->block, s->place, &s->duplicate_of);
+
+    if (err != SG_OK || s->duplicate_of.n == 0) {
+        return err;
+    }
+    const char *why =
+        arena_printf(a->arena, "its batch has the same entries and effective date as one of file " SPAN_FMT,
+                     SPAN_ARG(s->duplicate_of));
+    if (s->settings.shard.duplicate_files == DUPLICATES_REFUSE && ach_intake_is_first(t->id)) {
+        *refused =
+            arena_printf(a->arena, "duplicate file: %s. To pay it again, change its effective date", why);
+    }
+    *held = span_str(why);
+    return SG_OK;
+}
+
+static void count_stale(const struct apply *a, struct state_submission *s, const struct transfer *t)
+{
+    if (a->command->level >= LEVEL_STATUS && effective_days_past(t, s->receivers.day) > STALE_DAYS &&
+        s->stale_count++ == 0) {
+        s->first_stale = t->id;
+    }
+}
+
 static enum sg_err accept(struct apply *a, struct state_submission *s, const struct transfer *t,
                           struct submit_result *result)
 {
     struct cents *sum = t->side == SIDE_DEBIT ? &s->debit : &s->credit;
     struct span held = held_why(a, s, t);
-    const struct stream_settings *stream = stream_of(&s->settings, SPAN_NONE, t);
+    const struct stream_settings *stream = stream_of(&s->settings, s->original_stream, t);
     const char *refused = NULL;
     s->stream = stream != NULL ? stream->name : SPAN_NONE;
-    enum sg_err err = receivers_judge(a, &s->receivers, t, s->place, &refused, &held);
+    enum sg_err err = check_duplicate(a, s, t, &refused, &held);
+    result->duplicate_of = s->duplicate_of;
+    err = err == SG_OK ? receivers_judge(a, &s->receivers, t, s->place, &refused, &held) : err;
     /* An account that a return has blocked is the first reason that receivers_judge() gives. */
     bool is_blocked =
         refused != NULL && s->receivers.shut_by != 0 && s->settings.shard.refuse_after_count > 0;
@@ -344,7 +385,9 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
         s->held_count++;
         answer_held(a, result, held);
     }
+    count_stale(a, s, t);
     err = receivers_count(a, &s->receivers, held.n > 0);
+    err = err == SG_OK ? duplicates_add(a, &s->duplicates, t) : err;
     if (err == SG_OK) {
         err = apply_key(a, transfer_key(t));
     }
@@ -366,6 +409,9 @@ static enum sg_err accept_reversal(struct apply *a, struct state_submission *s, 
     const char *why = NULL;
     enum sg_err err = block_store(a->rows, &s->block, &a->scratch); /* The original may be in it. */
     err = err == SG_OK ? reversal_judge(a, &s->settings, &s->past, t, &original, &field, &why) : err;
+    if (err == SG_OK && why == NULL) {
+        err = reversal_stream(a->rows, &s->settings, t, a->arena, &s->original_stream, &why);
+    }
     if (err == SG_OK && why != NULL) {
         reject(result, REJECT_RULE, field, why);
         return SG_OK;
@@ -382,6 +428,9 @@ static enum sg_err accept_dishonor(struct apply *a, struct state_submission *s, 
     const char *why = NULL;
     enum sg_err err = block_store(a->rows, &s->block, &a->scratch); /* What has sent it back may be in it. */
     err = err == SG_OK ? dishonor_judge(a, &s->settings, t, &item, &why) : err;
+    if (err == SG_OK && why == NULL) {
+        err = reversal_stream(a->rows, &s->settings, t, a->arena, &s->original_stream, &why);
+    }
     if (err == SG_OK && why != NULL) {
         reject(result, REJECT_RULE, FIELD_NONE, why);
         return SG_OK;
@@ -441,6 +490,7 @@ static enum sg_err submit_all(struct apply *a, struct state_submission *s)
     struct submit_result *results = arena_array(a->arena, count, sizeof(*results));
     for (size_t i = 0; i < count; i++) {
         s->place = i;
+        s->original_stream = SPAN_NONE;
         enum sg_err err = submit_one(a, s, &c->submit.transfers[i], known_of(a, s, i), &results[i]);
         if (err != SG_OK) {
             return err;
@@ -449,6 +499,12 @@ static enum sg_err submit_all(struct apply *a, struct state_submission *s)
     a->result.results = results;
     a->result.results_count = count;
     enum sg_err err = block_store(a->rows, &s->block, &a->scratch);
+    err = err == SG_OK ? duplicates_end(a, &s->duplicates) : err;
+    if (err == SG_OK && s->stale_count > 0) {
+        err = apply_event(
+            a, EVENT_TRANSFER_STALE, s->first_stale,
+            EVENT_FIELDS(event_number("count", s->stale_count), event_number("days", STALE_DAYS)));
+    }
     if (err != SG_OK || s->count == 0) {
         return err;
     }

@@ -129,6 +129,11 @@ static void finish(struct http_visit *v, struct http_taking *t)
     int64_t cutoff_ms = cutoff_of(t);
     json_t *o = answer_of(v);
     view_add(o, "error", json_string(""));
+    for (size_t k = 0; k < t->payments.all.list.count && json_object_get(o, "duplicateOf") == NULL; k++) {
+        if (t->payments.all.results[k].duplicate_of.n > 0) {
+            view_add(o, "duplicateOf", view_text(t->payments.all.results[k].duplicate_of));
+        }
+    }
     if (cutoff_ms != 0) {
         view_add(o, "nextCutoff", json_string(time_text(cutoff_ms, time)));
     }

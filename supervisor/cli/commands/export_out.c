@@ -10,6 +10,7 @@
 
 #include "proto/base/arena.h"
 #include "proto/base/mem.h"
+#include "supervisor/base/json_text.h"
 
 #define PATH_SIZE 4096
 
@@ -135,7 +136,7 @@ void export_out_line(struct export_out *o, const char *path, const json_t *docum
         p = all[i - 1].file != NULL && strcmp(all[i - 1].path, path) == 0 ? &all[i - 1] : NULL;
     }
     p = p == NULL ? begin(o, path) : p;
-    char *text = json_dumps(document, JSON_COMPACT | JSON_ENSURE_ASCII);
+    char *text = json_text(document, JSON_COMPACT | JSON_ENSURE_ASCII);
     CHECK(text != NULL);
     add(o, p, span_str(text));
     add(o, p, span_str("\n"));

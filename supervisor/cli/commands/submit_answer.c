@@ -51,7 +51,7 @@ struct row {
 #define ROW_TEXTS(r)                                                                                \
     {                                                                                               \
         &(r)->id, &(r)->result.reason, &(r)->result.note, &(r)->result.window, &(r)->result.stream, \
-            &(r)->result.more_errors                                                                \
+            &(r)->result.more_errors, &(r)->result.duplicate_of                                     \
     }
 
 void submit_report_add(struct submit_report *report, const struct submission *s)

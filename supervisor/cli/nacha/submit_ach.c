@@ -26,6 +26,7 @@ struct ach_file {
     struct aba shard;
     struct settings settings;
     struct ach_intake intake;
+    bool is_duplicate; /* A dry run found that, and nothing else. */
     json_t *findings;
     enum cli_exit status; /* Of all before it was sent; why it could not be, unless there are findings. */
     struct span why;
@@ -131,6 +132,26 @@ static void send_payments(struct ach_file *f)
     ach_payments_free(payments);
 }
 
+static void check_duplicates(struct ach_file *f)
+{
+    struct ach_submission s;
+
+    ach_submission_probe(&s, &f->intake, &f->settings, &f->arena);
+    if (s.rest.count > 0) {
+        progress_more(s.rest.count);
+        cli_renew_time(f->cli);
+        submit_send(f->cli, &s.all, &s.rest);
+    }
+    const struct result *unchecked = ach_submission_report(&s, view_ach_finding, f->findings);
+    if (unchecked != NULL) {
+        keep(f, unchecked->verdict == REFUSED ? CLI_REFUSED : CLI_UNREACHED, unchecked->reason);
+    } else if (json_array_size(f->findings) > 0) {
+        f->status = CLI_FAILED;
+        f->is_duplicate = true;
+    }
+    ach_submission_release(&s);
+}
+
 static void take_file(void *impl, size_t i)
 {
     struct ach_file *f = &((struct ach_file *)impl)[i];
@@ -160,6 +181,8 @@ static void take_file(void *impl, size_t i)
     }
     if (f->status == CLI_DONE && c->args.option[OPTION_DRY_RUN] == NULL) {
         send_payments(f);
+    } else if (f->status == CLI_DONE) {
+        check_duplicates(f);
     }
 }
 
@@ -214,9 +237,11 @@ static void say_findings(const struct ach_file *f)
     if (json_array_size(f->findings) > 0) {
         bytes_printf(&out, "\n");
         table_clean(span_str(name_of(f->path)), &out);
-        bytes_printf(&out, ": refused as a whole, nothing of it was submitted now:\n");
+        bytes_printf(&out, "%s",
+                     f->is_duplicate ? ": it repeats an earlier file:\n"
+                                     : ": refused as a whole, nothing of it was submitted now:\n");
         table_render(list->columns, list->columns_count, f->findings, true, table_width(), &out);
-        if (ach_intake_is_file(span_str(f->intake.id))) {
+        if (!f->is_duplicate && ach_intake_is_file(span_str(f->intake.id))) {
             bytes_printf(&out, ACH_INTAKE_BEFORE, f->intake.id, f->intake.id);
         }
     }

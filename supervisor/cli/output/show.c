@@ -10,6 +10,7 @@
 
 #include "supervisor/cli/output/sentence.h"
 #include "supervisor/cli/verbs.h"
+#include "supervisor/base/json_text.h"
 
 void cli_write(struct span text)
 {
@@ -66,7 +67,7 @@ bool cli_wait(int ms)
 static void dump(const json_t *value, size_t flags)
 {
     /* ASCII only: what the text says must not reach the terminal as it is. */
-    char *text = json_dumps(value, flags | JSON_ENSURE_ASCII | JSON_ENCODE_ANY);
+    char *text = json_text(value, flags | JSON_ENSURE_ASCII | JSON_ENCODE_ANY);
     CHECK(text != NULL);
     (void)puts(text);
     free(text); /* jansson's own allocator. */
@@ -104,7 +105,7 @@ static bool show_sentence(const struct cli *c, const json_t *document)
 /* Each further line begins with indent. stays_open: an object without its closing brace, as more keys follow. */
 static void dump_part(const json_t *value, size_t flags, const char *indent, bool stays_open)
 {
-    char *text = json_dumps(value, flags | JSON_ENSURE_ASCII);
+    char *text = json_text(value, flags | JSON_ENSURE_ASCII);
     CHECK(text != NULL);
     if (stays_open) {
         text[strlen(text) - (flags == JSON_COMPACT ? 1 : 2)] = '\0';

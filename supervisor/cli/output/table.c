@@ -11,6 +11,7 @@
 
 #include "proto/base/limits.h"
 #include "proto/base/units.h"
+#include "supervisor/base/json_text.h"
 
 #define GAP "  "
 #define KEY_SIZE 128
@@ -122,7 +123,7 @@ static void local_time(const json_t *text, struct bytes *out)
 
 static void compact(const json_t *value, struct bytes *out)
 {
-    char *text = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    char *text = json_text(value, JSON_COMPACT | JSON_ENCODE_ANY);
     CHECK(text != NULL);
     table_clean(span_str(text), out);
     free(text); /* jansson's own allocator. */

@@ -20,6 +20,7 @@
 #include "proto/base/mem.h"
 #include "proto/client.h"
 #include "supervisor/base/address.h"
+#include "supervisor/base/json_text.h"
 
 #define LOOK_MS 1000
 #define RECORDS "1000" /* At once. */
@@ -147,7 +148,7 @@ static bool append_all(struct exporter *x, const json_t *rows)
 {
     struct bytes lines = BYTES_NONE;
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        char *text = json_dumps(json_array_get(rows, i), JSON_COMPACT);
+        char *text = json_text(json_array_get(rows, i), JSON_COMPACT);
         CHECK(text != NULL);
         bytes_printf(&lines, "%s\n", text);
         free(text); /* jansson's own allocator. */
@@ -230,7 +231,7 @@ static bool send_all(struct exporter *x, const json_t *rows)
     for (size_t i = 0; is_sent && i < json_array_size(rows); i++) {
         json_t *row = json_array_get(rows, i);
         (void)json_object_del(row, "record"); /* Too long for some; the file has it, and 'audit export'. */
-        char *text = json_dumps(row, JSON_COMPACT);
+        char *text = json_text(row, JSON_COMPACT);
         CHECK(text != NULL);
         syslog_line(x, row, text, &line);
         free(text); /* jansson's own allocator. */

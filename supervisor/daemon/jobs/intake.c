@@ -52,6 +52,7 @@ struct intake {
     struct bytes request;  /* which is encoded here, */
     struct bytes answer;   /* and what came back. */
     size_t accepted_count;
+    bool is_id_foreign; /* Its id belongs to another company's file. */
     enum ending ending;
     struct bytes why; /* Lines. */
 };
@@ -261,6 +262,7 @@ static void look_at_results(struct intake *x, const struct reply *r)
         bool is_taken = one->outcome == OUTCOME_ACCEPTED || one->outcome == OUTCOME_FOLDED;
         bool is_over = one->state != SUBMIT_STATE_NONE && !one->refused;
         x->accepted_count += is_taken && !is_over ? 1 : 0;
+        x->is_id_foreign |= one->code == REJECT_ID_USED && ach_is_other_company(one->more_errors);
         if (!is_taken || is_over) {
             bytes_printf(&x->why, "line %" PRIu64 ": %s: %.*s\n", x->payments.lines[x->sent_count + i],
                          is_taken ? submit_state_name(one->state) : "rejected", (int)one->reason.n,
@@ -392,7 +394,9 @@ static void say_what_is_in(struct intake *x)
     } else {
         bytes_printf(&x->why, "nothing of it was accepted now\n");
     }
-    if (ach_intake_is_file(span_str(x->payments.id))) {
+    if (x->is_id_foreign) {
+        bytes_printf(&x->why, ACH_OTHER_COMPANY "\n");
+    } else if (ach_intake_is_file(span_str(x->payments.id))) {
         bytes_printf(&x->why, ACH_INTAKE_BEFORE, x->payments.id, x->payments.id);
     }
 }
@@ -439,6 +443,7 @@ static void forget(struct intake *x)
     x->arena = ARENA_INIT;
     x->payments = (struct ach_intake){.count = 0};
     x->sent_count = 0;
+    x->is_id_foreign = false;
     x->accepted_count = 0;
 }
 

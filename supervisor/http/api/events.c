@@ -15,6 +15,7 @@
 #include "supervisor/http/http.h"
 #include "supervisor/http/routes.h"
 #include "supervisor/verbs/views/view.h"
+#include "supervisor/base/json_text.h"
 
 #define TYPE_EVENTS "text/event-stream"
 #define LIST_SHARE 9 /* A list of many routing numbers is work: a tenth of the time, at most. */
@@ -90,7 +91,7 @@ static void say(struct stream *s, const struct source *from, json_t *event)
         return;
     }
     view_add(event, "routing_number", json_string(aba_text(from->shard, aba)));
-    char *text = json_dumps(event, JSON_COMPACT);
+    char *text = json_text(event, JSON_COMPACT);
     CHECK(text != NULL);
     bytes_printf(&s->out, "id: %s-%" PRIu64 "\n", aba, number_of(event, "cursor"));
     if (!s->visit->route->is_page) { /* A page wants to know that there is something, whatever its name. */

@@ -39,6 +39,23 @@ static void send_part(struct http_visit *v, struct http_taking *t)
     submission_part_release(&part);
 }
 
+static void probe_next(struct http_visit *v, struct http_taking *t)
+{
+    if (t->at < t->batch->count) {
+        send_part(v, t);
+        return;
+    }
+    const struct result *unchecked = ach_submission_report(&t->payments, view_ach_finding, t->findings);
+    if (unchecked != NULL) {
+        http_fail(v, unchecked->verdict == REFUSED ? SG_REFUSED : SG_UNAVAILABLE, SPAN_FMT,
+                  SPAN_ARG(unchecked->reason));
+        return;
+    }
+    ach_submission_release(&t->payments);
+    t->payments = (struct ach_submission){.all.results = NULL};
+    (json_array_size(t->findings) > 0 ? t->refused : t->done)(v, t);
+}
+
 /* The first payment alone, which has the file's id; then the others. */
 static void answered(struct http_visit *v, const struct reply *r, size_t number)
 {
@@ -46,6 +63,10 @@ static void answered(struct http_visit *v, const struct reply *r, size_t number)
     struct ach_submission *s = &t->payments;
     (void)number;
     t->at = submission_take(&s->all, t->batch, t->at, t->asked, r);
+    if (t->is_dry) {
+        probe_next(v, t);
+        return;
+    }
     if (t->batch == &s->first) {
         if (!ach_submission_goes_on(s, &t->intake, &v->arena)) {
             t->done(v, t);
@@ -89,7 +110,9 @@ static void judge(struct http_visit *v, const struct reply *r, size_t number)
         return;
     }
     if (t->is_dry) {
-        t->done(v, t);
+        ach_submission_probe(&t->payments, &t->intake, &s, &v->arena);
+        t->batch = &t->payments.rest;
+        probe_next(v, t);
         return;
     }
     ach_submission_begin(&t->payments, &t->intake, t->shard, &v->arena);

@@ -10,6 +10,7 @@
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/table.h"
 #include "supervisor/verbs/verbs.h"
+#include "supervisor/base/json_text.h"
 
 #define READ_POLL_MS 1
 #define UPLOADS_SHOWN (sizeof((struct shard_status *)NULL)->uploads / sizeof(struct shard_upload_status))
@@ -89,7 +90,7 @@ static void read_run(struct work *w)
         return;
     }
     if (answer.document != NULL) {
-        text = json_dumps(answer.document, JSON_COMPACT);
+        text = json_text(answer.document, JSON_COMPACT);
         CHECK(text != NULL);
         r.json = span_str(text);
     }

@@ -191,6 +191,9 @@ json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, 
     } else if (row->refused) {
         view_add(o, "refused_why", view_text(row->held_why));
     }
+    if (row->duplicate_of.n > 0) {
+        view_add(o, "duplicate_of", view_text(row->duplicate_of));
+    }
     add_later(v, o, row);
     view_came_back(v, o, row);
     view_former_files(v, o, row);

@@ -1,0 +1,26 @@
+/* What identifies a NACHA batch, and a file that Shardgate built, under any name or id. From LEVEL_STATUS on both are in
+ * the metadata of the file's payments, which is encrypted with them. */
+#ifndef SHARD_ACH_IMPORT_FINGERPRINT_H
+#define SHARD_ACH_IMPORT_FINGERPRINT_H
+
+#include "proto/base/hash.h"
+#include "proto/command.h"
+#include "shard/ach/format/parse.h"
+
+#define FINGERPRINT_BATCH_KEY "batch_hash"
+#define FINGERPRINT_FILE_KEY "file_control" /* Only the file's first payment has it. */
+#define FINGERPRINT_FILE_SIZE 80
+
+/* Add an entry to its batch's hash, which starts as zeros. The order of entries and their trace numbers do not count. */
+void fingerprint_add(struct digest *sum, const struct ach_parsed_batch *b, const struct ach_parsed_entry *e);
+
+/* Write the creation date (YYMMDD, at the start), time and modifier, the entry hash and the totals of a file from its
+ * header and control records. */
+void fingerprint_of_records(const uint8_t *header, const uint8_t *control, char out[FINGERPRINT_FILE_SIZE]);
+/* Write the same text for a sealed file. */
+void fingerprint_of_seal(const struct command_seal *seal, char out[FINGERPRINT_FILE_SIZE]);
+
+/* Return the text under one of the two keys in t's metadata. It is empty if t has none, or is not from a NACHA file. */
+struct span fingerprint_in(const struct transfer *t, const char *key);
+
+#endif
