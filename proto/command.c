@@ -128,6 +128,7 @@ static const struct wire_field item_fields[] = {
     {17, WIRE_SPAN, ITEM_AT(why), 0, REASON_SIZE_MAX},
     {18, WIRE_U64, ITEM_AT(batch_offset), 0, INBOUND_SIZE_MAX_BYTES},
     {80, WIRE_BOOL, ITEM_AT(is_offset), 0, 1},
+    {81, WIRE_SPAN, ITEM_AT(receiver), 0, RECEIVER_SIZE},
 };
 const struct wire_message item_message = {
     &shardgate__v1__item__descriptor,

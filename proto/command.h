@@ -183,6 +183,7 @@ struct command_item {
     struct day day;        /* On which it settled; NONE: not told. */
     bool is_other_account; /* Than the payment's: only who has the keys could compare. */
     bool is_offset;        /* Its trace number is that of an offset entry. From LEVEL_STATUS on. */
+    struct span receiver;  /* CHANGE: receiver_print() of its payment. Not stored. From LEVEL_STATUS on. */
     /* UNREADABLE: */
     uint64_t bad_line;
     uint32_t column;  /* 0: the whole line. */

@@ -776,10 +776,11 @@ static const struct wire_field item_fields[] = {
     {11, WIRE_BOOL, ITEM_AT(is_accepted), 0, 1},
     {20, WIRE_U64, ITEM_AT(dishonored_by), 0, UINT64_MAX},
     {21, WIRE_BOOL, ITEM_AT(is_doubt), 0, 1},
+    {80, WIRE_U64, ITEM_AT(previous), 0, UINT64_MAX},
 };
 
 /* The highest field that each level has. */
-static const uint8_t item_last[] = {0, 1, 21, 21};
+static const uint8_t item_last[] = {0, 1, 21, 80};
 
 static const struct wire_message item_row_message = {
     .schema = &shardgate__v1__item_row__descriptor,

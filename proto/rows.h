@@ -377,6 +377,7 @@ struct item_row {
     bool is_accepted;       /* It has changed the payment after all. */
     uint64_t dishonored_by; /* seq of the newest transfer that sends it back; 0: none does. */
     bool is_doubt;          /* It counts in doubts_count of its payment while it is open. */
+    uint64_t previous;      /* The NOC before this one for the same receiver; 0: none. */
 };
 
 /* Would a dishonor of this item move the payment's money again? Not if the item is a second return, or a dishonor. */

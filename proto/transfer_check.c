@@ -459,6 +459,16 @@ static bool check_hold(const struct transfer *t, struct why *w)
                "when it may go");
 }
 
+static bool check_consent(const struct transfer *t, struct why *w)
+{
+    if (t->consent && w->level < LEVEL_STATUS) {
+        return rejection_add(w->r, FIELD_CONSENT,
+                             "consent needs format version 3 ('shardgate upgrade status')");
+    }
+    return !t->consent || t->retries.n > 0 ||
+           rejection_add(w->r, FIELD_CONSENT, "consent is allowed only with retries");
+}
+
 static bool check_metadata(const struct transfer *t, struct why *w)
 {
     if (t->metadata.n > TRANSFER_METADATA_SIZE_MAX) {
@@ -524,6 +534,7 @@ void transfer_check_all(uint32_t level, const struct transfer *t, struct rejecti
         check_effective_date,
         check_trace_sequence,
         check_hold,
+        check_consent,
         check_metadata,
         check_addenda,
     };

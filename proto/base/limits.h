@@ -356,8 +356,9 @@
 #define DUPLICATE_VISITS_MAX 256   /* Files with the same batch, and payments of each, that are looked at. */
 #define BATCH_PRINT_SIZE 16        /* Bytes of a batch's fingerprint. */
 #define OWN_FILE_VISITS_MAX \
-    4096             /* A submitted NACHA file is compared with this many of the shard's newest files. */
-#define STALE_DAYS 7 /* An effective date more days in the past is reported. */
+    4096                  /* A submitted NACHA file is compared with this many of the shard's newest files. */
+#define STALE_DAYS 7      /* An effective date more days in the past is reported. */
+#define NOC_VISITS_MAX 16 /* The newest NOCs for one receiver that a correction applies. */
 #define DAYS_PAST_MAX 3650       /* Of days_past in hold_when. */
 #define METADATA_DEPTH_MAX 32    /* Metadata that is nested deeper is compared byte for byte. */
 #define REJECTION_BANKING_DAYS 2 /* After settlement, within which an operator's word is enough to requeue. */

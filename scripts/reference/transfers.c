@@ -102,11 +102,10 @@ int main(void)
     print_names(FIELD_FIXED, ".\n- These must equal the original's in a correction too: ");
     print_names(FIELD_KEPT, ".\n\n## Metadata\n\n");
     (void)printf(
-        "`metadata` is part of the payment's content, so a repeated payment must have the same keys in the "
-        "same order. "
-        "`null` is stored like any other value.\nPut a number in quotes if every digit matters: `0.10` may "
-        "come back "
-        "longer, and an integer of more than 18 digits may be rejected.\n\n"
+        "`metadata` is part of the payment's content, and is compared by value: the order of keys and the "
+        "spelling of a number do not count. "
+        "`null` is stored like any other value.\nPut a number in quotes if every digit matters: `0.10` comes "
+        "back as `0.1`, and an integer of more than 18 digits may be rejected.\n\n"
         "## Encrypted fields\n\nWith a [storage key](../security.md), these fields are encrypted on disk: ");
     print_names(FIELD_ENCRYPTED, ".\n");
     return 0;

@@ -1,6 +1,7 @@
 #include "shard/duties/judge.h"
 
 #include <string.h>
+#include <inttypes.h>
 
 #include "proto/transfer_wire.h"
 #include "shard/ach/rules/admit.h"
@@ -8,6 +9,7 @@
 #include "shard/duties/note.h"
 #include "shard/duties/reversal.h"
 #include "shard/ach/format/records.h"
+#include "shard/state/transfers/noc.h"
 
 bool judge_packs_account(struct transfer *t, struct arena *a)
 {
@@ -138,5 +140,57 @@ bool judge_refuses(struct submitter *q, struct transfer *t, struct arena *texts,
     *out = (struct submit_result){.id = t->id, .shard = q->env->routing_number};
     submit_result_reject(out, &r, texts);
     out->duplicate_of = own;
+    return true;
+}
+
+void judge_find_nocs(struct submitter *q)
+{
+    struct duty_read r;
+    bool any = true;
+
+    if (duty_read_begin(&r, q->env->kv, q->env->routing_number.n) == SG_OK) {
+        any = noc_any(&r.rows, &any) != SG_OK || any;
+        duty_read_end(&r);
+    }
+    q->has_nocs = any;
+}
+
+bool judge_applies_nocs(struct submitter *q, struct transfer *t, struct arena *texts,
+                        struct submit_result *out)
+{
+    const struct settings *s = &q->env->settings->s;
+    struct transfer corrected = *t;
+    struct nocs nocs = {.count = 0};
+    struct duty_read r;
+    struct rejection faults;
+
+    if (!q->has_nocs || transfer_original(t).n > 0 || t->dishonors != 0 || sec_is_passed(t->sec)) {
+        return true;
+    }
+    enum sg_err err = duty_read_begin(&r, q->env->kv, q->env->routing_number.n);
+    if (err == SG_OK) {
+        r.rows.keys = q->env->keys;
+        err = nocs_apply(&r.rows, t, NOC_VISITS_MAX, &corrected, texts, &nocs);
+        duty_judge(q->env, err, kv_damage());
+        duty_read_end(&r);
+    }
+    if (err != SG_OK && s->shard.apply_nocs && !may_have_answer(q, t)) {
+        rejection_init(&faults);
+        rejection_add(&faults, FIELD_NONE,
+                      "the leader cannot read its NOCs (apply_nocs). Submit the payment again");
+        *out = (struct submit_result){.id = t->id, .shard = q->env->routing_number};
+        submit_result_reject(out, &faults, texts);
+        return false;
+    }
+    if (err != SG_OK || nocs.count == 0) {
+        return true;
+    }
+    bool applies =
+        s->shard.apply_nocs && nocs.unreadable == 0 && transfer_admit(s, &corrected, DAY_NONE, &faults);
+    *t = applies ? corrected : *t;
+    out->note = span_str(
+        arena_printf(texts, "%s (item %" PRIu64 " of 'shardgate nocs list'): update your records%s" SPAN_FMT,
+                     applies ? "it was corrected by a NOC" : "its receiver has a NOC that was not applied",
+                     nocs.newest, out->note.n > 0 ? "; " : "", SPAN_ARG(out->note)));
     return true;
 }

@@ -16,4 +16,11 @@ bool judge_awaits_rows(struct submitter *q, const struct transfer *t, uint64_t i
  * has what is to be said of its bank. Texts come from the arena. Rows that are looked at count in q->lookups_left. */
 bool judge_refuses(struct submitter *q, struct transfer *t, struct arena *texts, struct submit_result *out);
 
+/* Set q->has_nocs. If the rows cannot be read it is true, so that each payment looks for itself. */
+void judge_find_nocs(struct submitter *q);
+/* Add a note to out if t's receiver has a NOC. With apply_nocs, also correct t. Return false if the NOCs cannot be read and
+ * t must be corrected: then out is a rejection. */
+bool judge_applies_nocs(struct submitter *q, struct transfer *t, struct arena *texts,
+                        struct submit_result *out);
+
 #endif

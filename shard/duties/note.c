@@ -240,7 +240,7 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
                       const char *crowd, struct arena *a)
 {
     char twin[128] = "";
-    char bank[160];
+    char bank[288];
     uint64_t earlier = 0;
     const struct duty_settings *d = q->env->settings;
     if (r->outcome == OUTCOME_REJECTED) {
@@ -282,7 +282,7 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
         r->outcome == OUTCOME_ACCEPTED && !r->held ? crowd : "",
         twin,
         span_cstr(r->note, bank, sizeof bank)};
-    char text[1024] = "";
+    char text[1280] = "";
     size_t n = 0;
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         if (parts[i][0] != '\0') {

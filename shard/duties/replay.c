@@ -7,6 +7,8 @@
 #include "shard/duties/metadata.h"
 #include "shard/state/transfers/recheck.h"
 #include "shard/state/transfers/reversal.h"
+#include "shard/state/transfers/noc.h"
+#include "shard/state/inbound/returns.h"
 
 static bool is_same(const struct transfer_field_info *f, const struct transfer *a, const struct transfer *b)
 {
@@ -37,6 +39,28 @@ static const char *differences(const struct transfer *t, const struct transfer *
     return names;
 }
 
+/* apply_nocs may have corrected the stored payment, with the NOCs that were known then. If so, correct t too. */
+static enum sg_err repeat_nocs(struct rows *r, const struct transfer_row *row, const struct transfer *first,
+                               struct transfer *t, struct arena *a)
+{
+    const struct transfer sent = *t;
+    struct nocs nocs = {.count = 0};
+    struct item_row newest;
+    enum sg_err err = SG_OK;
+
+    for (size_t count = 1; err == SG_OK && nocs.count == count - 1 && count <= NOC_VISITS_MAX &&
+                           differences(t, first, a) != NULL;
+         count++) {
+        struct transfer corrected = sent;
+        err = nocs_apply(r, &sent, count, &corrected, a, &nocs);
+        if (err == SG_OK && nocs.count == count && differences(&corrected, first, a) == NULL) {
+            err = state_item(r, nocs.newest, a, &newest);
+            *t = err == SG_OK && newest.index < row->index ? corrected : *t;
+        }
+    }
+    return err;
+}
+
 static enum sg_err read_first(struct duty_env *e, struct transfer *t, struct arena *a,
                               struct transfer_row *row, struct transfer *first, struct payment_report *report)
 {
@@ -61,6 +85,7 @@ static enum sg_err read_first(struct duty_env *e, struct transfer *t, struct are
     err = err == SG_OK ? transfer_decrypt(first, e->keys, a) : err;
     err = err == SG_OK ? recheck_report(&reader, row, first, report) : err;
     err = err == SG_OK && transfer_original(t).n > 0 ? reversal_fill(&r.rows, t, a, &unused) : err;
+    err = err == SG_OK && transfer_original(t).n == 0 ? repeat_nocs(&r.rows, row, first, t, a) : err;
     duty_read_end(&r);
     return err;
 }
@@ -92,6 +117,11 @@ bool replay_review(struct duty_env *e, struct transfer *t, struct arena *texts, 
             row.index, payment_status_name(report.status), names));
     } else if (err == SG_OK) {
         t->metadata = arena_dup(texts, first.metadata);
+        t->account = arena_dup(texts, first.account);
+        t->name = arena_dup(texts, first.name);
+        t->individual_id = arena_dup(texts, first.individual_id);
+        t->rdfi = first.rdfi;
+        t->account_type = first.account_type;
     }
     arena_release(&a);
     return err == SG_OK && names == NULL;

@@ -7,7 +7,7 @@
 
 #include "shard/duties/duty.h"
 
-/* Return true if t is an idempotent replay. It then has the stored payment's metadata, and is to be proposed again. Otherwise
+/* Return true if t is an idempotent replay. It then has the stored payment's metadata and receiver, and is to be proposed again. Otherwise
  * answer, which is a REJECT_ID_USED, gets a reason with the fields that differ and the stored payment's status, and a further
  * error for originator if that differs. If the stored payment cannot be read, answer stays as it is. */
 bool replay_review(struct duty_env *e, struct transfer *t, struct arena *texts, struct submit_result *answer);

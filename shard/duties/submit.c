@@ -338,7 +338,8 @@ static void entry_take(struct submitter *q, struct submit_entry *e, struct shard
             continue;
         }
         q->lookups_left -= q->lookups_left > 0 && transfer_original(&t).n > 0 ? 1 : 0;
-        if (judge_refuses(q, &t, &answers_of(s)->texts, &s->checked[i])) {
+        if (judge_refuses(q, &t, &answers_of(s)->texts, &s->checked[i]) ||
+            (!is_in_review && !judge_applies_nocs(q, &t, &answers_of(s)->texts, &s->checked[i]))) {
             limit_errors(answers_of(s), &s->checked[i]);
             s->answered_count++;
             continue;
@@ -686,6 +687,9 @@ void submitter_pump(struct submitter *q)
     if (q->env->settings == NULL || duty_key(q->env, &key) != SG_OK || !knows_today(q->env)) {
         queue_end(q, SG_UNAVAILABLE); /* Without the key, or a clock: somebody else leads soon. */
         return;
+    }
+    if (q->head != NULL && q->env->level >= LEVEL_STATUS) {
+        judge_find_nocs(q);
     }
     q->lookups_left = SUBMIT_LOOKUPS_MAX;
     q->judged_left = SUBMIT_BATCH_TRANSFERS_MAX;

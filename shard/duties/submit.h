@@ -53,6 +53,7 @@ struct submitter {
     unsigned judged_left;             /* and transfers judged. */
     struct shard_submit *ended;       /* Answered, done() is due. */
     struct shard_submit **ended_tail;
+    bool has_nocs; /* noc_any(), as of the start of this turn. */
     struct twins twins;
     struct submit_outlook outlook;
     struct task end;  /* Calls done() from a turn of its own. */

@@ -68,6 +68,46 @@ def test_returned_and_changed():
         sent_once_more(c, bank, file, ids, next(x["item"] for x in back if x["code"] == "R03"))
 
 
+def test_all_nocs_of_a_receiver_apply():
+    with Cluster() as c:
+        bank = Bank(c, A)
+        c.start()
+        c.run("upgrade", "finalize")
+        c.apply(settings(A))
+        sent = transfers(A, 4, side="debit", entry_description="RENT")
+        c.accept(sent)
+        c.run("windows", "close", A)
+        c.wait_files(A, "uploaded")
+        answers = [(0, "C01", "4410024", None), (0, "C05", "37", None), (1, "C02", "12345", None),
+                   (2, "R08", "", None), (3, "R11", "", None)]
+        put(c.dir, "nocs.ach", returned(bank.files()[0].data, answers))
+        c.run("inbound", "put", A, os.path.join(c.dir, "nocs.ach"))
+        faults = until("an exception", lambda: [x["fault"] for x in c.ask("exceptions", "list", A)["exceptions"]])
+        same(faults, ["unreadable"], "a NOC with a short routing number")
+
+        def follow(name, **fields):
+            return c.submit([{"id": name, "routing_number": A, **fields}])[0]["outcome"]
+
+        def receiver(name):
+            shown = c.ask("transfers", "show", name, "--shard", A, "--reveal")
+            return shown["account"], shown["account_type"]
+
+        same(follow("both", corrects=sent[0]["id"], amount=5), "accepted", "a correction")
+        same(receiver("both"), ("4410024", "savings"), "both NOCs")
+        same(follow("guess", corrects=sent[1]["id"], amount=5), "rejected", "after an unreadable NOC")
+        same(follow("r08", retries=sent[2]["id"]), "rejected", "after R08")
+        same(follow("r08", retries=sent[2]["id"], consent=True), "accepted", "after R08, with consent")
+        same(c.ask("transfers", "show", "r08")["status"], "scheduled", "the retry")
+        same(follow("r11", corrects=sent[3]["id"], amount=5), "accepted", "after R11")
+
+        noted, fixed = dict(sent[0], id="noted"), dict(sent[0], id="fixed")
+        check("NOC that was not applied" in c.submit([noted])[0]["note"], "a note")
+        c.apply(settings(A, more={"apply_nocs": "yes"}))
+        check("corrected by a NOC" in c.submit([fixed])[0]["note"], "apply_nocs says so")
+        same([receiver("noted")[0], receiver("fixed")], [sent[0]["account"], ("4410024", "savings")], "receivers")
+        same([r["outcome"] for r in c.submit([noted, fixed])], ["folded"] * 2, "idempotent replays")
+
+
 def sent_once_more(c, bank, file, ids, item):
     """What the bank has not taken, and what our bank sends back, go with the next file."""
     number = str(file["id"])

@@ -70,6 +70,14 @@ def check_folding(c, ledger):
         again = c.submit(batch, to=[node])
         same(outcomes(again), ["folded"] * 3, f"outcomes through {node.name}")
         same([r["index"] for r in again], [r["index"] for r in first], "indexes of a fold")
+    one = transfers(A, 1, metadata={"b": 19.99, "a": [1, {"x": 0.1, "y": 2}]})[0]
+    respelled = dict(one, metadata={"a": [1.0, {"y": 2, "x": 0.1}], "b": 19.99})
+    results = c.submit([one, respelled, dict(respelled, amount=1, metadata={"b": 19.98})])
+    ledger.note([one], results[:1])
+    same(outcomes(results), ["accepted", "folded", "rejected"], "metadata is compared by value")
+    check("status scheduled, and differs in amount, metadata" in results[2]["reason"], results[2])
+    shown = c.run("transfers", "show", one["id"], "-o", "json").stdout
+    check('{"b":19.99,"a":[1,{"x":0.1,"y":2}]}' in "".join(shown.split()), shown)
     leader = c.leader(A)
     leader.kill()
     again = c.submit(batch)
@@ -284,6 +292,13 @@ def check_taken_in(c, made):
         answer = c.ask("transfers", "submit", path, status=status)
         return answer["files"][0]["outcome"], answer["accepted"]
 
+    own = c.ask("transfers", "submit", made, status=1)["results"][0]
+    same(own["duplicate_of"], os.path.basename(made), "the shard's own file is refused")
+    with open(made, encoding="ascii") as f:
+        text = f.read()
+    made = os.path.join(c.dir, "company.ach")
+    with open(made, "w", encoding="ascii") as f:
+        f.write(text[:3] + "0" + text[4:33] + "M" + text[34:])
     other = os.path.join(c.dir, "other.ach")
     with open(made, encoding="ascii") as f, open(other, "w", encoding="ascii") as g:
         g.write(f.read().replace("GOLDIE LOCKS", "GOLDEN LOCKS", 1))
@@ -295,6 +310,41 @@ def check_taken_in(c, made):
     sent = os.path.join(c.dir, "sent.ach")
     c.run("files", "get", max(f["id"] for f in c.files(A)), "--shard", A, "--out", sent)
     c.run("ach", "diff", made, sent)
+
+
+def check_duplicates(c, made):
+    """A batch that was sent is held or refused under another header. Canceled ones do not count."""
+    with open(made, encoding="ascii") as f:
+        text = f.read()
+
+    def submit(modifier, *options, status=0, account="GOLDIE LOCKS"):
+        path = os.path.join(c.dir, "again.ach")
+        with open(path, "w", encoding="ascii") as f:
+            f.write((text[:33] + modifier + text[34:]).replace("GOLDIE LOCKS", account))
+        return c.ask("transfers", "submit", path, *options, status=status)
+
+    def alerts():
+        return [e for e in c.ask("events", A, "--kind", "alert")["events"] if "repeats" in e["text"]]
+
+    found = submit("N", "--dry-run", status=1)["files"][0]["findings"]
+    same(["would be held" in f["text"] for f in found], [True, True], "a dry run names both batches")
+    before = len(alerts())
+    for outcome in ("accepted", "folded"):
+        results = submit("N")["results"]
+        same({(r["outcome"], r["state"], r["duplicate_of"][-1]) for r in results}, {(outcome, "held", "M")}, "results")
+    same(len(alerts()) - before, 2, "one alert for each batch")
+    same(c.ask("transfers", "show", results[-1]["id"])["duplicate_of"][-1], "M", "the file that it repeats")
+    for modifier in "OP":
+        new = submit(modifier, account="GOLDEN LOCKS")
+        same({r.get("state") for r in new["results"]}, {None}, "other entries, or those of a canceled file")
+        c.run("transfers", "cancel", new["files"][0]["id"])
+    c.apply(settings(A, more={"duplicate_files": "refuse"}))
+    same(submit("Q", status=1)["accepted"], 0, "refuse")
+    c.apply(settings(A, more={"duplicate_files": "allow", "hold_when": "[{name: stale, days_past: 7}]"}))
+    same({r.get("state") for r in submit("Q")["results"]}, {None}, "allow")
+    stale = c.submit(transfers(A, 1, effective_date="2020-01-02", entry_description="SALARY"))[0]
+    check("rule stale" in stale["reason"] and "in the past" in stale["note"] and "PAYROLL" in stale["note"], stale)
+    same(c.ask("events", A, "--kind", "transfer.stale")["events"][-1]["subject"], stale["id"], "the event")
 
 
 def check_watched(c, made):
@@ -315,7 +365,8 @@ def check_watched(c, made):
     same(sorted(os.listdir(os.path.join(c.dir, "failed"))), ["cut.ach", "cut.ach.reason"], "files refused")
     with open(reason, encoding="ascii") as f:
         check("record-order: the file ends without a file control" in f.read(), "the reason")
-    same(c.ask("shards", "show", A)["pending"]["entries"], 60, "payments of the one file")
+    held = c.ask("transfers", "list", A, "--state", "held")["transfers"]
+    same([t["duplicate_of"][-1] for t in held], ["M"] * 60, "payments of the one file, which repeats an earlier one")
     first = c.ask("transfers", "submit", os.path.join(c.dir, "done", "payroll.ach"))["files"][0]
     same(first["outcome"], "folded", "the file by hand")
     same(c.ask("transfers", "cancel", first["id"])["cancelled"], 60, "payments of the file that are cancelled")
@@ -386,6 +437,7 @@ def test_a_file_without_a_cluster():
         check_taken_in(c, made)
         check_watched(c, made)
         check_passed_on(c)
+        check_duplicates(c, made)
 
 
 if __name__ == "__main__":

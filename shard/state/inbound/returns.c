@@ -8,6 +8,7 @@
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/inbound/match.h"
 #include "shard/state/transfers/receiver.h"
+#include "shard/state/transfers/noc.h"
 
 /* --- One item ------------------------------------------------------------------------------------- */
 
@@ -132,7 +133,11 @@ static enum sg_err apply_item(struct matching *m, const struct command_item *i, 
     row.is_doubt = i->kind == ITEM_RETURN && row.fault != ITEM_FAULT_NONE &&
                    row.fault != ITEM_FAULT_UNKNOWN && row.fault != ITEM_FAULT_AGAIN &&
                    row.fault != ITEM_FAULT_OFFSET;
-    err = items_put(a, &row);
+    if (i->kind == ITEM_CHANGE && (row.fault == ITEM_FAULT_NONE || row.fault == ITEM_FAULT_UNREADABLE)) {
+        err = noc_link(a, &row);
+    }
+    row.item.receiver = SPAN_NONE;
+    err = err == SG_OK ? items_put(a, &row) : err;
     err = err == SG_OK ? count_doubt(a, &row, 1, &m->scratch) : err;
     return err == SG_OK && row.fault != ITEM_FAULT_NONE ? except(m, &row) : err;
 }

@@ -8,6 +8,7 @@
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/inbound/match.h"
 #include "proto/level.h"
+#include "proto/receiver.h"
 
 #define RANGES_STEP 64 /* Files looked at before a trace number is looked for among them. */
 #define MEMBERS_KEPT 16
@@ -207,7 +208,7 @@ struct returns_read {
     struct arena *arena; /* Of the command. */
     struct command *command;
     uint64_t odfi; /* Of this shard. */
-    uint32_t level;
+    uint32_t level, key;
     bool is_incoming; /* By its directory no entry of the file is ours, whichever bank sent it. */
 };
 
@@ -235,6 +236,25 @@ static struct command_item item_of(const struct ach_item *item, struct arena *a)
     };
 }
 
+static enum sg_err add_receiver(struct returns_read *read, struct command_item *noc)
+{
+    struct rows *r = read->tracer.rows;
+    struct transfer_row row;
+    struct transfer t;
+    enum sg_err err = noc->seq == 0 ? SG_NOTFOUND : store_get_transfer(r, noc->seq, read->arena, &row);
+
+    err = err == SG_OK ? store_content(r, &row, read->arena, &t) : err;
+    if (err == SG_OK && read->key != 0 && !keyring_has(r->keys, KEY_OUTER)) {
+        return SG_NOKEY;
+    }
+    if (err == SG_OK) {
+        uint8_t *print = arena_room(read->arena, RECEIVER_SIZE);
+        receiver_print(&t, r->keys, read->key, print);
+        noc->receiver = span_of(print, RECEIVER_SIZE);
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
 static enum sg_err take_item(struct returns_read *read, const struct ach_item *item)
 {
     struct command *c = read->command;
@@ -250,7 +270,8 @@ static enum sg_err take_item(struct returns_read *read, const struct ach_item *i
     if (item->kind != ITEM_UNREADABLE) {
         err = find_payment(&read->tracer, item, &out, &is_offset);
     }
-    if (read->level >= LEVEL_STATUS) {
+    if (err == SG_OK && read->level >= LEVEL_STATUS) {
+        err = item->kind == ITEM_CHANGE ? add_receiver(read, &out) : SG_OK;
         out.is_offset = is_offset && out.original_trace / TRACE_PREFIX == read->odfi;
         if (item->kind == ITEM_CHANGE && ach_correct(item->reason, item->text).is_unreadable) {
             out.why =
@@ -371,6 +392,7 @@ enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, 
     }
     struct returns_read read = {.tracer.rows = r,
                                 .level = state_level(&counters),
+                                .key = counters.key,
                                 .pieces = reading->pieces,
                                 .arena = a,
                                 .command = c,

@@ -1,6 +1,7 @@
 #include "shard/state/transfers/actions.h"
 
 #include "proto/base/fault.h"
+#include <string.h>
 
 #define IN(status) (1u << PAYMENT_##status)
 #define AT_BANK (IN(SENT) | IN(SETTLED))
@@ -12,6 +13,11 @@
 #define ALREADY_REPLACED "it was returned and has already been paid again, by a retry or a correction"
 #define RESOLVE_FIRST \
     "the outcome of its upload is not known. Record what the bank has with 'shardgate files resolve'"
+
+static bool is_code(const struct ach_reason *reason, const char *code)
+{
+    return reason != NULL && strcmp(reason->code, code) == 0;
+}
 
 static unsigned live_retries(const struct payment_facts *f)
 {
@@ -48,6 +54,13 @@ static const char *attempt_refusal(const struct payment_facts *f, const char *su
 {
     const unsigned unanswered = AT_BANK | IN(SCHEDULED) | IN(HELD) | IN(SENDING);
     const struct ach_reason *reason = attempt.return_reason;
+    if (attempt.status == PAYMENT_RETURNED && is_code(reason, "R08")) {
+        return f->has_consent ? NULL
+                              : arena_printf(a,
+                                             "%s was returned with R08 (payment stopped). If the receiver "
+                                             "has agreed to a retry, submit it with \"consent\": true",
+                                             subject);
+    }
     if (attempt.status == PAYMENT_RETURNED) {
         return reason == NULL || reason->may_retry
                    ? NULL
@@ -96,7 +109,10 @@ static const char *retry_refusal(const struct payment_facts *f, enum payment_sta
 static const char *correct_refusal(const struct payment_facts *f, enum payment_status s, struct arena *a)
 {
     (void)a;
-    if (!f->has_noc) {
+    bool is_r11 =
+        s == PAYMENT_RETURNED && is_code(f->return_reason, "R11"); /* The authorization still stands. */
+
+    if (!f->has_noc && !is_r11) {
         return "the bank has sent no notification of change for it";
     }
     if (s != PAYMENT_RETURNED) {
@@ -105,7 +121,7 @@ static const char *correct_refusal(const struct payment_facts *f, enum payment_s
     if (f->return_reason != NULL && f->return_reason->may_retry) {
         return "it was returned for lack of funds. Use 'shardgate transfers retry'";
     }
-    if (f->return_reason != NULL && f->return_reason->is_unauthorized) {
+    if (f->return_reason != NULL && f->return_reason->is_unauthorized && !is_r11) {
         return "it was returned as unauthorized. The receiver must authorize a new payment first";
     }
     if (is_dishonored(f)) {
@@ -189,15 +205,16 @@ const struct action_rule action_rules[ACTIONS] = {
          reverse_refusal},
     [ACTION_RETRY] =
         {"retry", IN(RETURNED) | AT_BANK,
-         "It and each earlier retry were returned with R01 or R09; only a shard that fetches no returns "
+         "It and each earlier retry were returned with R01 or R09, or with R08 and the retry has `consent`; "
+         "only a shard that fetches no returns "
          "takes "
          "the submitter's word. At most two retries. It has no dishonor, reversal or correction.",
          retry_refusal},
-    [ACTION_CORRECT] =
-        {"correct", AT_BANK | IN(REVERSED) | IN(RETURNED),
-         "It has a NOC. A returned payment is paid again once, and not after a dishonor or a return for lack "
-         "of funds or authorization.",
-         correct_refusal},
+    [ACTION_CORRECT] = {"correct", AT_BANK | IN(REVERSED) | IN(RETURNED),
+                        "It has a NOC, or was returned with R11. A returned payment is paid again once, and "
+                        "not after a dishonor or a return for lack "
+                        "of funds or authorization.",
+                        correct_refusal},
     [ACTION_DISHONOR] = {"dishonor its return", IN(RETURNED),
                          "It has no retry or correction. The code agrees with the known facts.",
                          dishonor_refusal},

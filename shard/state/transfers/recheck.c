@@ -6,6 +6,7 @@
 #include "shard/ach/calendar/calendar.h"
 #include "shard/state/inbound/returns.h"
 #include "shard/state/transfers/receiver.h"
+#include "shard/ach/format/text.h"
 
 static bool may_be_blocked(const struct settings *s, const struct transfer_row *row, const struct transfer *t)
 {
@@ -66,6 +67,30 @@ static const char *reversal_refusal(const struct fact_reader *r, const struct tr
            "money";
 }
 
+/* Nacha requires the original's company identification and name. Case does not count. */
+static enum sg_err company_refusal(const struct fact_reader *r, const struct transfer_row *original,
+                                   const struct transfer *t, const char **why)
+{
+    struct file_row file;
+    struct settings sent;
+    enum sg_err err =
+        original->file == 0 ? SG_NOTFOUND : store_get_file(r->rows, original->file, r->arena, &file);
+
+    if (err != SG_OK || file.seal.settings_version == r->settings->version) {
+        return err == SG_NOTFOUND ? SG_OK : err;
+    }
+    err = state_settings_of_file(r->rows, &file.seal, r->settings->level, r->arena, &sent);
+    const struct originator_settings *then = err == SG_OK ? settings_originator(&sent, t->originator) : NULL;
+    const struct originator_settings *now = settings_originator(r->settings, t->originator);
+    if (then != NULL && now != NULL &&
+        (!span_eq(then->company_id, now->company_id) ||
+         text_cmp_written(then->company_name, now->company_name, true) != 0)) {
+        *why = "its originator's company_id or company_name has changed since it was sent. Restore them "
+               "until this payment has gone, or cancel it";
+    }
+    return err;
+}
+
 static enum sg_err recheck_original(const struct fact_reader *r, const struct transfer_row *row,
                                     const struct transfer *t, struct recheck *out)
 {
@@ -77,6 +102,7 @@ static enum sg_err recheck_original(const struct fact_reader *r, const struct tr
     if (err != SG_OK) {
         return err == SG_NOTFOUND ? SG_OK : err; /* Retention has removed it. */
     }
+    f.has_consent = t->consent;
     enum payment_status s = payment_status(&f);
     bool needs_person = s != PAYMENT_SCHEDULED && s != PAYMENT_HELD && s != PAYMENT_SENDING;
     if (t->after_prenote.n > 0) {
@@ -92,8 +118,12 @@ static enum sg_err recheck_original(const struct fact_reader *r, const struct tr
         why = action_refusal(ACTION_CORRECT, &f,
                              r->arena); /* Any other correction is simply the next payment. */
     }
+    if (why == NULL && t->reverses.n + t->retries.n > 0) {
+        needs_person = true;
+        err = company_refusal(r, &original, t, &why);
+    }
     *out = stopped(r, transfer_original_key(t), transfer_original(t), why, needs_person);
-    return SG_OK;
+    return err;
 }
 
 static enum sg_err recheck_dishonor(const struct fact_reader *r, const struct transfer *t,

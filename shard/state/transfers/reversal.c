@@ -11,6 +11,7 @@
 #include "shard/state/inbound/returns.h"
 #include "shard/state/transfers/facts.h"
 #include "shard/ach/rules/stream.h"
+#include "shard/state/transfers/noc.h"
 
 #define NOBODY "no payment of this id was accepted for this routing number"
 
@@ -132,50 +133,44 @@ static enum sg_err fill_again(struct rows *r, struct transfer *t, struct arena *
     return SG_OK;
 }
 
-static void correct(struct transfer *t, const struct ach_correction *c, struct arena *a)
-{
-    static const enum account_type types[] = {
-        [2] = ACCOUNT_CHECKING, [3] = ACCOUNT_SAVINGS, [4] = ACCOUNT_LEDGER, [5] = ACCOUNT_LOAN};
-    struct aba rdfi;
-    size_t type = c->code / 10;
-    bool has_id = c->individual_id.n > 0 && c->individual_id.n <= INDIVIDUAL_ID_SIZE_MAX;
-    t->account = c->account.n > 0 ? arena_dup(a, c->account) : t->account;
-    t->name = c->name.n > 0 ? arena_dup(a, c->name) : t->name;
-    t->individual_id = has_id ? arena_dup(a, c->individual_id) : t->individual_id;
-    t->rdfi = c->rdfi.n > 0 && aba_parse(c->rdfi, &rdfi, NULL) == SG_OK ? rdfi : t->rdfi;
-    t->account_type = type >= 2 && type <= 5 ? types[type] : t->account_type;
-}
-
 /* original becomes what the bank wants it to be. SG_INVALID: out says why nobody knows that. */
 static enum sg_err take_correction(struct rows *r, const struct transfer_row *row, struct transfer *original,
                                    struct arena *a, struct rejection *out)
 {
+    struct counters_row counters;
     struct item_row change;
-    struct bytes records = BYTES_NONE;
-    struct ach_inbound reader;
-    struct ach_item item;
-    enum sg_err err = row->changed == 0 ? SG_NOTFOUND : state_item(r, row->changed, a, &change);
-    err = err == SG_OK ? state_item_records(r, &change, &records) : err;
-    struct span data = span_bytes(&records);
-    ach_inbound_begin_entry(&reader, false);
-    if (err == SG_OK && ach_inbound_next(&reader, &data, true, &item) && item.kind == ITEM_CHANGE) {
-        struct ach_correction c = ach_correct(item.reason, item.text);
-        correct(original, &c, a);
-        if (c.is_unreadable) {
-            rejection_add(out, FIELD_CORRECTS,
-                          "corrects: the corrected data of its NOC cannot be read safely. Ask the bank "
-                          "or the receiver, and submit a new payment with all its fields");
-            err = SG_INVALID;
-        }
-    } else if (err == SG_OK || err == SG_NOTFOUND) {
+    struct transfer receiver;
+    struct nocs all = {.count = 0};
+    enum sg_err err = store_get_counters(r, &counters);
+
+    if (err != SG_OK) {
+        return err;
+    }
+    bool is_by_status = state_level(&counters) >= LEVEL_STATUS;
+    if (row->changed != 0) {
+        err = state_item(r, row->changed, a, &change);
+        err = err == SG_OK ? noc_apply(r, &change, original, a) : err;
+    } else if (!is_by_status || row->returned == 0) { /* Otherwise the return code decides (actions.h). */
+        err = SG_NOTFOUND;
+    }
+    if (err == SG_OK && is_by_status) {
+        err = store_content(r, row, a, &receiver);
+        err = err == SG_OK ? nocs_apply(r, &receiver, NOC_VISITS_MAX, original, a, &all) : err;
+    }
+    if (err == SG_INVALID || all.unreadable != 0) {
+        rejection_add(out, FIELD_CORRECTS,
+                      "corrects: the corrected data of its NOC cannot be read safely. Ask the bank "
+                      "or the receiver, and submit a new payment with all its fields");
+        return SG_INVALID;
+    }
+    if (err == SG_NOTFOUND) {
         rejection_add(out, FIELD_CORRECTS, "corrects: %s",
                       row->changed == 0
                           ? "the bank has asked for no change of this ('shardgate changes list')"
-                          : "the bank's file that says what to change is gone: submit the payment "
-                            "anew, with all its fields");
-        err = SG_INVALID;
+                          : "the bank's file that says what to change is gone: submit the payment anew, with "
+                            "all its fields");
+        return SG_INVALID;
     }
-    bytes_release(&records);
     return err;
 }
 
@@ -500,6 +495,7 @@ static enum sg_err status_fault(struct apply *a, const struct settings *s, const
     enum payment_action action = is_reversal(t) ? ACTION_REVERSE
                                  : is_retry(t)  ? ACTION_RETRY
                                                 : ACTION_CORRECT;
+    f.has_consent = t->consent;
     *why = err == SG_OK ? action_refusal(action, &f, a->arena) : NULL;
     return err;
 }

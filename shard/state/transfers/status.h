@@ -70,7 +70,8 @@ struct payment_facts {
     bool has_return_exception; /* An open exception says that it was returned. */
     bool is_returned;
     const struct ach_reason *return_reason; /* NULL: not known. */
-    bool is_contested;                      /* The receiving bank has contested the dishonor of its return. */
+    bool has_consent;  /* The submitter of a retry says that the receiver has agreed to it. */
+    bool is_contested; /* The receiving bank has contested the dishonor of its return. */
     /* The payments that were made from it. */
     enum payment_status reversal, dishonor;
     enum payment_status

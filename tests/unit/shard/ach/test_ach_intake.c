@@ -147,12 +147,15 @@ static void each_entry_is_a_payment(void **state)
         sha256_add(&records, span_of(golden + at, ACH_RECORD_SIZE));
     }
     struct sha256 hash = sha256_end(&records);
+struct span batch = fingerprint_in(&t.in.transfers[3], FINGERPRINT_BATCH_KEY);
     (void)snprintf(
         metadata, sizeof metadata,
         "{\"ach_file\":\"ach-122105278-2611231305A\",\"sha256\":\"%s\",\"entries\":4,\"batch\":3,\"trace\":"
-        "\"122105270000004\"}",
-        hex_text(span_of(hash.b, SHA256_SIZE), sha256));
-    assert_text(t.in.transfers[3].metadata, metadata);
+        "\"122105270000004\",\"batch_hash\":\"" SPAN_FMT "\"}",
+        hex_text(span_of(hash.b, SHA256_SIZE), sha256), SPAN_ARG(batch));
+assert_int_equal(batch.n, 2 * BATCH_PRINT_SIZE);
+assert_false(span_eq(batch, fingerprint_in(&t.in.transfers[0], FINGERPRINT_BATCH_KEY)));
+assert_text(t.in.transfers[3].metadata, metadata);
     drop(&t);
 }
 
@@ -262,7 +265,7 @@ static void nothing_of_a_batch_is_lost(void **state)
     assert_int_equal(take(&t, span_of(file, SIZE), "company"), SG_OK);
     (void)span_cstr(t.in.transfers[0].metadata, metadata, sizeof metadata);
     assert_non_null(strstr(metadata, "\"descriptive_date\":\"SD1300\",\"company_name\":\"NORTHWIND LLC\","
-                                     "\"company_data\":\"RUN \\\"7\\\\\"}"));
+                                     "\"company_data\":\"RUN \\\"7\\\\\","));
     drop(&t);
 }
 

@@ -198,7 +198,8 @@ int main(void)
         SCRIPT("holds_for_a_time"),
         SCRIPT("status_reversal"),
         SCRIPT("status_requeue"),
-        SCRIPT("status_waiting"),
+        SCRIPT("status_streams"),
+SCRIPT("status_waiting"),
     };
     hash_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
