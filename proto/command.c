@@ -54,6 +54,7 @@ static const struct wire_field submit_fields[] = {
     {7, WIRE_MANY, AT(submit.submitters), 0, REQUEST_TRANSFERS_MAX, &submitter_message,
      AT(submit.submitters_count)},
     {80, WIRE_SPAN, AT(submit.batches), 0, (size_t)REQUEST_TRANSFERS_MAX *BATCH_PRINT_SIZE},
+    {81, WIRE_SPAN, AT(submit.units), 0, (size_t)REQUEST_TRANSFERS_MAX * 4},
 };
 static const struct wire_field rekey_fields[] = {
     {1, WIRE_U32, AT(rekey.key), 1, KEYS_MAX},

@@ -237,6 +237,8 @@ struct command {
             size_t submitters_count;
             /* BATCH_PRINT_SIZE bytes of each: the fingerprint of its NACHA batch, or zeros. Empty: none has one. */
             struct span batches;
+            /* 4 bytes of each: if it starts a balanced batch, the number of entries in that. Empty: none does. */
+            struct span units;
         } submit;
         struct {
             uint32_t key;         /* With which the ciphers were made. */

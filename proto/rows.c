@@ -50,6 +50,7 @@ static const struct wire_field transfer_fields[] = {
     {67, WIRE_U64, TRANSFER_AT(dishonored_by), 0, UINT64_MAX},
     {68, WIRE_BOOL, TRANSFER_AT(is_contested), 0, 1},
     {80, WIRE_SPAN, TRANSFER_AT(duplicate_of), 0, TRANSFER_ID_SIZE_MAX},
+    {81, WIRE_U64, TRANSFER_AT(unit), 0, UINT64_MAX},
 };
 
 #define FORMER_AT(member) offsetof(struct former_row, member)
@@ -346,7 +347,7 @@ static bool draft_is_valid(const void *in)
 }
 
 /* The highest field that each level has. */
-static const uint8_t transfer_last[] = {0, 10, 64, 80};
+static const uint8_t transfer_last[] = {0, 10, 64, 81};
 static const uint8_t former_last[] = {0, 1, 6, 6};
 static const uint8_t fold_last[] = {0, 4, 5, 5};
 static const uint8_t window_last[] = {0, 19, 20, 20};

@@ -71,8 +71,9 @@ struct transfer_row {
     uint64_t
         dishonored_by; /* seq of the newest dishonor of its return; 0: none, or from before LEVEL_STATUS. */
     bool is_contested; /* The receiving bank has contested that dishonor. */
-    struct span
-        duplicate_of; /* It was held because its batch repeats one of the NACHA file with this id; or empty. */
+    /* It was held because its batch repeats one of the NACHA file with this id; or empty. */
+    struct span duplicate_of;
+    uint64_t unit; /* seq of the first payment of its balanced NACHA batch; 0: it is of none. */
 };
 /* A payment in a file that the bank has rejected, as it was there. */
 struct former_row {

@@ -101,7 +101,8 @@ static bool hash_object(struct reader *r, unsigned depth, struct digest *out)
             return false;
         }
         bool is_ignored = r->is_of_file && (span_is(key, "\"" FINGERPRINT_BATCH_KEY "\"") ||
-                                            span_is(key, "\"" FINGERPRINT_FILE_KEY "\""));
+                                            span_is(key, "\"" FINGERPRINT_FILE_KEY "\"") ||
+                                            span_is(key, "\"" FINGERPRINT_UNIT_KEY "\""));
         struct digest member = hash_pair(digest_of(key), value);
         for (size_t i = 0; !is_ignored && i < DIGEST_SIZE; i += 8) {
             be64_put(out->b + i, be64_get(out->b + i) + be64_get(member.b + i));

@@ -12,6 +12,7 @@
 #include "shard/state/transfers/reversal.h"
 #include "shard/ach/calendar/effective.h"
 #include "shard/duties/reversal.h"
+#include "shard/state/transfers/unit.h"
 
 static bool starts_with(struct span text, const char *word)
 {
@@ -137,7 +138,13 @@ unsigned note_outlook(struct submitter *q, const struct transfer *t, struct aren
         return 0;
     }
     struct span stream = SPAN_NONE;
-    if (transfer_is_answer(t) || t->retries.n > 0) {
+    if (fingerprint_in(t, FINGERPRINT_UNIT_KEY).n > 0) {
+        const struct stream_settings *own = stream_of(&d->s, SPAN_NONE, t);
+        stream = own != NULL ? own->name : SPAN_NONE;
+        dated = *t;
+        unit_date(&d->s, false, &dated);
+        t = &dated;
+    } else if (transfer_is_answer(t) || t->retries.n > 0) {
         dated = *t;
         t = &dated;
         if (reversal_follow(q->env, &dated, a, &stream) != SG_OK) {

@@ -347,6 +347,36 @@ def check_duplicates(c, made):
     same(c.ask("events", A, "--kind", "transfer.stale")["events"][-1]["subject"], stale["id"], "the event")
 
 
+def check_balanced(c, made):
+    """A batch with its own offset waits for its held entry, and then leaves whole."""
+    with open(made, encoding="ascii") as f:
+        lines = f.read().splitlines()
+    header, entry = "5200" + lines[1][4:], lines[2]
+    entries = [f"6{code}{entry[3:29]}{cents:010}{entry[39:87]}{n:07}" for n, code, cents in ((1, 22, 100), (2, 22, 200), (3, 27, 300))]
+    sums = f"{3 * int(entry[3:11]):010}{300:012}{300:012}"
+    path = os.path.join(c.dir, "balanced.ach")
+    with open(path, "w", encoding="ascii") as f:
+        f.write("\n".join([lines[0][:33] + "U" + lines[0][34:], header, *entries, f"8200{3:06}{sums}{header[40:50]}{'':25}{header[79:]}",
+                           f"9{1:06}{1:06}{3:08}{sums}{'':39}", *["9" * 94] * 3, ""]))
+    c.apply(settings(A, more={"hold_when": "[{name: big, amount_over: 250}]"}))
+    ids = [r["id"] for r in c.ask("transfers", "submit", path)["results"]]
+
+    def close(wanted):
+        other = transfers(A, 1, amount=1)
+        c.accept(other)
+        c.run("windows", "close", A)
+        until("the window is sealed", lambda: c.ask("transfers", "show", other[0]["id"])["state"] == "in_file")
+        shown = [c.ask("transfers", "show", i) for i in ids]
+        same([t["state"] for t in shown], wanted, "states")
+        return shown
+
+    same({t["status"] for t in close(["pending", "pending", "held"])}, {"held"}, "statuses")
+    c.run("transfers", "release", A, ids[2])
+    shown = close(["in_file"] * 3)
+    same(len({(t["file"], t["effective_entry_date"]) for t in shown}), 1, "files and dates")
+    check(c.ask("files", "verify", str(shown[0]["file"]), "--shard", A)["ok"], "the file is as it was sealed")
+
+
 def check_watched(c, made):
     """All three nodes watch one directory: each file is taken once, and moved once."""
     with open(made, encoding="ascii") as f:
@@ -438,6 +468,7 @@ def test_a_file_without_a_cluster():
         check_watched(c, made)
         check_passed_on(c)
         check_duplicates(c, made)
+        check_balanced(c, made)
 
 
 if __name__ == "__main__":

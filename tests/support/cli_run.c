@@ -27,10 +27,12 @@ static void note(struct cli_run *f, const struct request *r)
 static void answer_submit(const struct cli_run *f, const struct request *request, struct reply *reply,
                           struct arena *a)
 {
-    reply->results = arena_array(a, request->transfers_count, sizeof *reply->results);
-    reply->results_count = request->transfers_count;
-    for (size_t i = 0; i < request->transfers_count; i++) {
-        const struct transfer *t = &request->transfers[i];
+    size_t count = request->transfers_count + request->dry_run_count;
+
+    reply->results = arena_array(a, count, sizeof *reply->results);
+    reply->results_count = count;
+    for (size_t i = 0; i < count; i++) {
+        const struct transfer *t = request->dry_run_count > 0 ? &request->dry_run[i] : &request->transfers[i];
         bool even = t->amount.n % 2 == 0 || f->takes_odd;
         reply->results[i] = (struct submit_result){.id = t->id,
                                                    .shard = t->routing_number,

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <stdlib.h>
 
 #include "shard/ach/format/records.h"
 #include "shard/ach/import/intake.h"
@@ -73,4 +74,20 @@ struct span fingerprint_in(const struct transfer *t, const char *key)
     const uint8_t *end =
         at == NULL ? NULL : memchr(at + n, '"', t->metadata.n - (size_t)(at + n - t->metadata.p));
     return end == NULL ? SPAN_NONE : span_of(at + n, (size_t)(end - at) - n);
+}
+
+uint32_t fingerprint_unit_size(const struct transfer *t)
+{
+    struct span places = fingerprint_in(t, FINGERPRINT_UNIT_KEY);
+    struct span file;
+    uint64_t place = 0;
+    char text[48];
+    char *rest;
+
+    if (places.n == 0 || !ach_intake_split(t->id, &file, &place)) {
+        return 0;
+    }
+    uint64_t first = strtoull(span_cstr(places, text, sizeof text), &rest, 10);
+    uint64_t last = *rest == '-' ? strtoull(rest + 1, NULL, 10) : 0;
+    return first == place && last > first && last - first < UINT32_MAX ? (uint32_t)(last - first + 1) : 0;
 }

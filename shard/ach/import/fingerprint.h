@@ -9,6 +9,8 @@
 
 #define FINGERPRINT_BATCH_KEY "batch_hash"
 #define FINGERPRINT_FILE_KEY "file_control" /* Only the file's first payment has it. */
+#define FINGERPRINT_UNIT_KEY \
+    "balanced" /* "3-7": the places in the file of a batch whose debits equal its credits. */
 #define FINGERPRINT_FILE_SIZE 80
 
 /* Add an entry to its batch's hash, which starts as zeros. The order of entries and their trace numbers do not count. */
@@ -20,7 +22,10 @@ void fingerprint_of_records(const uint8_t *header, const uint8_t *control, char 
 /* Write the same text for a sealed file. */
 void fingerprint_of_seal(const struct command_seal *seal, char out[FINGERPRINT_FILE_SIZE]);
 
-/* Return the text under one of the two keys in t's metadata. It is empty if t has none, or is not from a NACHA file. */
+/* Return the text under one of these keys in t's metadata. It is empty if t has none, or is not from a NACHA file. */
 struct span fingerprint_in(const struct transfer *t, const char *key);
+
+/* Return the number of entries of the balanced batch that starts with t, or 0. */
+uint32_t fingerprint_unit_size(const struct transfer *t);
 
 #endif

@@ -21,6 +21,7 @@ struct company {
     const struct originator_settings *originator;
     struct day effective;
     struct day creation; /* Of the file. */
+    size_t first, last;  /* Places in the file of its entries, if their debits equal their credits; else 0. */
     struct digest hash;  /* fingerprint_add(); zeros: its payments carry none. */
     bool same_day;
     bool is_renamed; /* The originator's name or discretionary data are others. */
@@ -188,6 +189,9 @@ static struct span metadata_of(const struct ach_intake *in, const struct company
         add_text(&json, FINGERPRINT_BATCH_KEY,
                  span_str(hex_text(span_of(c->hash.b, BATCH_PRINT_SIZE), sha256)));
         add_text(&json, FINGERPRINT_FILE_KEY, is_first ? span_str(in->control) : SPAN_NONE);
+    }
+    if (c->first != 0) {
+        bytes_printf(&json, ",\"" FINGERPRINT_UNIT_KEY "\":\"%zu-%zu\"", c->first, c->last);
     }
     bytes_printf(&json, "}");
     struct span text = arena_dup(a, span_bytes(&json));
@@ -363,20 +367,27 @@ static void stop_hashing(struct ach_payments *p)
 }
 
 /* The other walk reports what cannot be read. */
-static struct digest hash_batch(struct ach_payments *p, size_t line)
+static void survey_batch(struct ach_payments *p, size_t line)
 {
-    struct digest sum = {.b = {0}};
+    int64_t debit = 0;
+    int64_t credit = 0;
+    size_t count = 0;
     char why[WHY_SIZE];
 
     while (p->ahead != NULL && (p->ahead_batch == NULL || p->ahead_batch->line <= line)) {
         if (p->ahead_batch != NULL && p->ahead_batch->line == line && p->ahead_entry != NULL) {
-            fingerprint_add(&sum, p->ahead_batch, p->ahead_entry);
+            fingerprint_add(&p->company.hash, p->ahead_batch, p->ahead_entry);
+            *(p->ahead_entry->code % 10 >= 5 ? &debit : &credit) += p->ahead_entry->amount.n;
+            count++;
         }
         if (ach_walk_next(p->ahead, &p->ahead_batch, &p->ahead_entry, why, sizeof why) != SG_OK) {
             stop_hashing(p);
         }
     }
-    return sum;
+    if (debit > 0 && debit == credit) {
+        p->company.first = p->count + 1;
+        p->company.last = p->count + count;
+    }
 }
 
 static void take_batch(struct ach_payments *p, const struct ach_parsed_batch *b)
@@ -393,7 +404,7 @@ static void take_batch(struct ach_payments *p, const struct ach_parsed_batch *b)
             (int)b->sec.n, b->sec.n > 0 ? (const char *)b->sec.p : "");
     } else {
         p->company = company_of(p->in, p->settings, ach_walk_file(p->walk), b);
-        p->company.hash = hash_batch(p, b->line);
+        survey_batch(p, b->line);
     }
 }
 

@@ -10,6 +10,7 @@
 #include "shard/state/inbound/dishonor.h"
 #include "shard/state/transfers/recheck.h"
 #include "shard/state/transfers/reversal.h"
+#include "shard/state/transfers/unit.h"
 
 #define WHY_SIZE 256
 
@@ -101,6 +102,19 @@ static bool passes_recheck(struct rows *r, const struct settings *s, const struc
     return *err == SG_OK && check.why == NULL;
 }
 
+/* Date a payment like the rest of its balanced batch. Return false if that has changed since the close, or with *err. */
+static bool follows_unit(struct rows *r, const struct window_row *w, const struct settings *s,
+                         const struct transfer_row *row, struct transfer *dated, enum sg_err *err)
+{
+    struct unit u = {.index = 0};
+
+    *err = row->unit == 0 ? SG_OK : unit_get(r, row->unit, &u);
+    if (*err == SG_OK && row->unit != 0) {
+        unit_date(s, u.is_next_day, dated);
+    }
+    return *err == SG_OK && u.index <= w->index;
+}
+
 /* A row in state PENDING. FIT_MEMBER: out is filled. FIT_UNFIT: why, unless NULL. */
 static enum sg_err judge(struct rows *r, const struct window_row *w, const struct settings *settings,
                          const struct processing *p, const struct transfer_row *row, struct arena *a,
@@ -128,6 +142,9 @@ static enum sg_err judge(struct rows *r, const struct window_row *w, const struc
     }
     struct transfer_row original = {.state = TRANSFER_SEALED};
     struct transfer dated = t;
+    if (!follows_unit(r, w, settings, row, &dated, &err)) {
+        return err;
+    }
     err = transfer_original(&t).n > 0 ? reversal_original(r, &t, a, &original) : SG_OK;
     *fit = FIT_NOT_DUE;
     if (err != SG_OK || !reversal_is_due(settings, &original, &dated) ||

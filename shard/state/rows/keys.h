@@ -57,8 +57,9 @@
  *   0x49   file(8)                    place(8): its payments are put back, from this one on
  *   0x4a   file(8) other(8)           count(8): so many payments of the lower one went into the higher one
  *   0x50   fingerprint(16) file id    places(8, 8) of the first and last payment of that batch in the submitted NACHA file,
- *                                     and the id of the file that it repeats, if any; for ever (duplicate.h)
+ *                                     its unit(8), and the id of the file that it repeats, if any; for ever (duplicate.h)
  *   0x51   -                          empty: there are rows 0x1a with a whole print, which hold the number(8) of a NOC (noc.h)
+ *   0x52   seq(8)                     the balanced NACHA batch that starts with this payment; for ever (unit.h)
  *
  * A day is its number with the top bit turned, which sorts days before 1970 first. */
 #ifndef SHARD_STATE_ROWS_KEYS_H
@@ -116,7 +117,8 @@ enum state_table {
     TABLE_REQUEUES,
     TABLE_LINKS,
     TABLE_BATCHES = 0x50,
-    TABLE_HAS_NOCS
+    TABLE_HAS_NOCS,
+    TABLE_UNITS
 };
 
 #define STATE_KEY_SIZE (1 + FILE_NAME_SIZE_MAX)

@@ -9,6 +9,7 @@
 #include "shard/state/transfers/receiver.h"
 #include "shard/state/files/seal.h"
 #include "shard/state/transfers/waiting.h"
+#include "shard/state/transfers/unit.h"
 
 #define WHY_SIZE 256
 
@@ -72,6 +73,7 @@ static enum sg_err move(struct apply *a, struct transfer_row *row, enum transfer
     enum transfer_state from = row->state;
     enum sg_err err = store_content(a->rows, row, a->arena, &t);
     err = err == SG_OK && from == TRANSFER_HELD ? set_end(a, row, 0) : err;
+    err = err == SG_OK ? unit_move(a, row, from, to) : err;
     if (err != SG_OK) {
         return err;
     }

@@ -13,7 +13,7 @@
 #include "shard/state/transfers/facts.h"
 
 #define DAY_MS 86400000
-#define PLACES_SIZE 16
+#define FIXED_SIZE 24
 #define PREFIX_SIZE (1 + BATCH_PRINT_SIZE)
 
 CHECK_STATIC(STATE_KEY_SIZE >= PREFIX_SIZE + TRANSFER_ID_SIZE_MAX, "a fingerprint and an id are a key");
@@ -64,8 +64,8 @@ static enum sg_err find_original(struct apply *a, const struct settings *s, stru
         struct span value;
         err = rows_get(a->rows, key, &value);
         if (err == SG_OK) {
-            err = value.n < PLACES_SIZE ? store_corrupt(a->rows, &d->key, "no batch")
-                                        : is_recent(a, s, file, value, &recent);
+            err = value.n < FIXED_SIZE ? store_corrupt(a->rows, &d->key, "no batch")
+                                       : is_recent(a, s, file, value, &recent);
         }
         d->of = recent ? file : SPAN_NONE;
     }
@@ -84,12 +84,13 @@ static enum sg_err load(struct apply *a, const struct settings *s, struct duplic
     if (err != SG_OK) {
         return err;
     }
-    if (value.n < PLACES_SIZE || value.n > PLACES_SIZE + TRANSFER_ID_SIZE_MAX) {
+    if (value.n < FIXED_SIZE || value.n > FIXED_SIZE + TRANSFER_ID_SIZE_MAX) {
         return store_corrupt(a->rows, &d->key, "no batch");
     }
     d->first = be64_get(value.p);
     d->last = be64_get(value.p + 8);
-    d->of = arena_dup(a->arena, span_of(value.p + PLACES_SIZE, value.n - PLACES_SIZE));
+    d->unit = be64_get(value.p + 16);
+    d->of = arena_dup(a->arena, span_of(value.p + FIXED_SIZE, value.n - FIXED_SIZE));
     return SG_OK;
 }
 
@@ -148,7 +149,7 @@ enum sg_err duplicates_add(struct apply *a, struct duplicates *d, const struct t
 
 enum sg_err duplicates_end(struct apply *a, struct duplicates *d)
 {
-    uint8_t value[PLACES_SIZE + TRANSFER_ID_SIZE_MAX];
+    uint8_t value[FIXED_SIZE + TRANSFER_ID_SIZE_MAX];
 
     if (!d->has_changed) {
         return SG_OK;
@@ -156,8 +157,9 @@ enum sg_err duplicates_end(struct apply *a, struct duplicates *d)
     d->has_changed = false;
     be64_put(value, d->first);
     be64_put(value + 8, d->last);
+    be64_put(value + 16, d->unit);
     if (d->of.n > 0) {
-        memcpy(value + PLACES_SIZE, d->of.p, d->of.n);
+        memcpy(value + FIXED_SIZE, d->of.p, d->of.n);
     }
-    return rows_put(a->rows, key_span(&d->key), span_of(value, PLACES_SIZE + d->of.n));
+    return rows_put(a->rows, key_span(&d->key), span_of(value, FIXED_SIZE + d->of.n));
 }

@@ -7,6 +7,7 @@
 #include "shard/state/inbound/returns.h"
 #include "shard/state/transfers/receiver.h"
 #include "shard/ach/format/text.h"
+#include "shard/state/transfers/unit.h"
 
 static bool may_be_blocked(const struct settings *s, const struct transfer_row *row, const struct transfer *t)
 {
@@ -15,7 +16,7 @@ static bool may_be_blocked(const struct settings *s, const struct transfer_row *
 
 bool recheck_applies(const struct settings *s, const struct transfer_row *row, const struct transfer *t)
 {
-    return s->level >= LEVEL_STATUS && (transfer_original(t).n > 0 || t->dishonors != 0 ||
+    return s->level >= LEVEL_STATUS && (transfer_original(t).n > 0 || t->dishonors != 0 || row->unit != 0 ||
                                         row->requeued_index != 0 || may_be_blocked(s, row, t));
 }
 
@@ -171,6 +172,16 @@ static enum sg_err recheck_account(const struct fact_reader *r, const struct tra
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
+static enum sg_err recheck_unit(const struct fact_reader *r, const struct transfer_row *row,
+                                struct recheck *out)
+{
+    struct unit u;
+    enum sg_err err = unit_get(r->rows, row->unit, &u);
+
+    out->why = err == SG_OK ? unit_refusal(&u, &out->needs_person) : NULL;
+    return err;
+}
+
 enum sg_err recheck_payment(const struct fact_reader *r, const struct transfer_row *row,
                             const struct transfer *t, struct recheck *out)
 {
@@ -181,6 +192,9 @@ enum sg_err recheck_payment(const struct fact_reader *r, const struct transfer_r
     }
     without.rechecked_seq = row->seq;
     enum sg_err err = row->requeued_index != 0 ? recheck_requeued(r, row, t, out) : SG_OK;
+    if (err == SG_OK && out->why == NULL && row->unit != 0) {
+        err = recheck_unit(r, row, out);
+    }
     if (err == SG_OK && out->why == NULL && may_be_blocked(r->settings, row, t)) {
         err = recheck_account(r, row, t, out);
     }

@@ -13,6 +13,7 @@
 #include "shard/state/transfers/duplicate.h"
 #include "shard/ach/import/intake.h"
 #include "shard/ach/calendar/effective.h"
+#include "shard/state/transfers/unit.h"
 
 /* What one SUBMIT has done so far. */
 struct state_submission {
@@ -24,6 +25,7 @@ struct state_submission {
     struct exposure exposure;
     struct receivers receivers;
     struct duplicates duplicates;
+    struct unit unit;            /* Of the transfer at hand; seq 0: none. */
     struct span duplicate_of;    /* Of the transfer at hand. */
     struct span original_stream; /* Of the payment that the transfer at hand answers or retries. */
     struct span first_stale;     /* The id of the first that was accepted with a stale date, */
@@ -235,7 +237,7 @@ static struct span submitter(const struct apply *a, struct state_submission *s)
 static bool is_like_others(const struct apply *a, const struct transfer *t, const struct transfer_row *row)
 {
     return a->command->level >= LEVEL_BLOCKS && row->state == TRANSFER_PENDING &&
-           transfer_original(t).n == 0 && row->prenote.n == 0 && row->traced.n == 0 &&
+           transfer_original(t).n == 0 && row->prenote.n == 0 && row->traced.n == 0 && row->unit == 0 &&
            row->encoded.n <= BLOCK_SIZE_MAX_BYTES / 4;
 }
 
@@ -289,6 +291,7 @@ static enum sg_err store_accepted(struct apply *a, struct state_submission *s, c
         .prenote = prenote,
         .submitter = submitter(a, s),
         .duplicate_of = s->duplicate_of,
+        .unit = s->unit.seq,
     };
     struct fold_row fold = {.seq = row.seq, .index = a->index};
     if (a->command->level < LEVEL_BLOCKS) {
@@ -336,6 +339,40 @@ static enum sg_err check_duplicate(struct apply *a, struct state_submission *s, 
     return SG_OK;
 }
 
+/* Start a unit with the transfer at hand, or find that of its batch, whose stream it then takes. */
+static enum sg_err find_unit(struct apply *a, struct state_submission *s)
+{
+    const struct command *c = a->command;
+    bool has_sizes = c->submit.units.n == 4 * c->submit.transfers_count;
+    uint32_t size = has_sizes ? be32_get(c->submit.units.p + 4 * s->place) : 0;
+
+    s->unit = (struct unit){.seq = 0};
+    if (s->duplicates.place == 0 || (size == 0 && s->duplicates.unit == 0)) {
+        return SG_OK;
+    }
+    if (size != 0) {
+        s->unit = (struct unit){.seq = a->counters.next_seq, .size = size};
+        (void)span_cstr(s->stream, s->unit.stream, sizeof s->unit.stream);
+        return SG_OK;
+    }
+    enum sg_err err = unit_get(a->rows, s->duplicates.unit, &s->unit);
+    s->stream = span_str(arena_printf(a->arena, "%s", s->unit.stream));
+    return err;
+}
+
+/* Count an accepted transfer in its NACHA batch. */
+static enum sg_err add_to_batch(struct apply *a, struct state_submission *s, const struct transfer *t,
+                                bool is_held)
+{
+    enum sg_err err = SG_OK;
+
+    if (s->unit.seq != 0) {
+        s->duplicates.unit = s->unit.seq;
+        err = unit_add(a, &s->settings, &s->unit, t, is_held);
+    }
+    return err == SG_OK ? duplicates_add(a, &s->duplicates, t) : err;
+}
+
 static void count_stale(const struct apply *a, struct state_submission *s, const struct transfer *t)
 {
     if (a->command->level >= LEVEL_STATUS && effective_days_past(t, s->receivers.day) > STALE_DAYS &&
@@ -354,6 +391,7 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     s->stream = stream != NULL ? stream->name : SPAN_NONE;
     enum sg_err err = check_duplicate(a, s, t, &refused, &held);
     result->duplicate_of = s->duplicate_of;
+    err = err == SG_OK ? find_unit(a, s) : err;
     err = err == SG_OK ? receivers_judge(a, &s->receivers, t, s->place, &refused, &held) : err;
     /* An account that a return has blocked is the first reason that receivers_judge() gives. */
     bool is_blocked =
@@ -387,7 +425,7 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     }
     count_stale(a, s, t);
     err = receivers_count(a, &s->receivers, held.n > 0);
-    err = err == SG_OK ? duplicates_add(a, &s->duplicates, t) : err;
+    err = err == SG_OK ? add_to_batch(a, s, t, held.n > 0) : err;
     if (err == SG_OK) {
         err = apply_key(a, transfer_key(t));
     }

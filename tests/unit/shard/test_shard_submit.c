@@ -536,6 +536,7 @@ static void test_probable_duplicates(void **state)
     submit_noted(w, c, OUTCOME_ACCEPTED, "");
     c = one("f", 500);
     c->transfers[0].side = SIDE_DEBIT;
+    c->transfers[0].entry_description = span_str("RENT");
     submit_noted(w, c, OUTCOME_ACCEPTED, "");
     c = one("g", 500);
     c->transfers[0].effective_date = day_of(2026, 11, 25);

@@ -159,7 +159,7 @@ static void a_trial_sends_nothing(void **state)
         submitted(f, (const char *const[]){"transfers", "submit", golden, "--dry-run", "-o", "json", NULL},
                   CLI_DONE, 0);
     assert_outcome(o, 0, "right");
-    assert_int_equal(f->node.requests, 1);
+    assert_int_equal(f->node.requests, 2); /* The settings, and a dry run that looks for duplicates. */
     json_decref(o);
 }
 
