@@ -9,7 +9,7 @@
 #include "shard/ach/import/fingerprint.h"
 
 #define NUMBER_SIZE 64
-#define EXACT_MAX 9007199254740992.0 /* A double holds every integer up to 2^53. */
+#define TWO_TO_53 9007199254740992.0 /* A double holds every integer up to 2^53. */
 
 struct reader {
     struct span text;
@@ -72,7 +72,7 @@ static struct digest hash_word(struct span word)
     (void)snprintf(plain, sizeof plain, "%.*s%.*se%.0f", (int)whole, text, (int)places, fraction,
                    exponent - (double)places);
     double value = strtod(plain, NULL);
-    bool is_whole = value >= -EXACT_MAX && value <= EXACT_MAX && (double)(int64_t)value >= value &&
+    bool is_whole = value >= -TWO_TO_53 && value <= TWO_TO_53 && (double)(int64_t)value >= value &&
                     (double)(int64_t)value <= value;
     (void)snprintf(plain, sizeof plain, is_whole ? "%.0f" : "%a", value);
     return digest_of(span_str(plain));

@@ -73,17 +73,18 @@ def test_all_nocs_of_a_receiver_apply():
         bank = Bank(c, A)
         c.start()
         c.run("upgrade", "finalize")
-        c.apply(settings(A))
+        offset = '"1234567890", offset: {rdfi: "231380104", account: "9990001", account_type: checking}}'
+        c.apply(settings(A, more={"balanced": "true"}).replace('"1234567890"}', offset))
         sent = transfers(A, 4, side="debit", entry_description="RENT")
         c.accept(sent)
         c.run("windows", "close", A)
         c.wait_files(A, "uploaded")
         answers = [(0, "C01", "4410024", None), (0, "C05", "37", None), (1, "C02", "12345", None),
-                   (2, "R08", "", None), (3, "R11", "", None)]
+                   (2, "R08", "", None), (3, "R11", "", None), (4, "R02", "", None)]
         put(c.dir, "nocs.ach", returned(bank.files()[0].data, answers))
         c.run("inbound", "put", A, os.path.join(c.dir, "nocs.ach"))
         faults = until("an exception", lambda: [x["fault"] for x in c.ask("exceptions", "list", A)["exceptions"]])
-        same(faults, ["unreadable"], "a NOC with a short routing number")
+        same(sorted(faults), ["offset", "unreadable"], "a returned offset, and a NOC with a short routing number")
 
         def follow(name, **fields):
             return c.submit([{"id": name, "routing_number": A, **fields}])[0]["outcome"]
@@ -106,6 +107,19 @@ def test_all_nocs_of_a_receiver_apply():
         check("corrected by a NOC" in c.submit([fixed])[0]["note"], "apply_nocs says so")
         same([receiver("noted")[0], receiver("fixed")], [sent[0]["account"], ("4410024", "savings")], "receivers")
         same([r["outcome"] for r in c.submit([noted, fixed])], ["folded"] * 2, "idempotent replays")
+
+        c.apply(settings(A).replace("company_name: ACME ANVILS", "company_name: ACME TOOLS"))
+        check("company_name has changed" in c.ask("transfers", "show", "r08")["status_why"], "a retry keeps its company")
+        c.apply(settings(A))
+        c.run("windows", "close", A)
+        c.wait_files(A, "uploaded", 2)
+        second = bank.files()[1]
+        place = [e.id for e in second.entries].index(sent[2]["id"])
+        put(c.dir, "retry.ach", returned(second.data, [(place, "C01", "5550123", None)]))
+        c.run("inbound", "put", A, os.path.join(c.dir, "retry.ach"))
+        until("the retry has a NOC", lambda: c.ask("transfers", "show", "r08")["state"] == "changed")
+        same(follow("after", corrects="r08", amount=5), "accepted", "a correction of a retry")
+        same(c.ask("transfers", "show", "after")["entry_description"], "RENT", "its description")
 
 
 def sent_once_more(c, bank, file, ids, item):

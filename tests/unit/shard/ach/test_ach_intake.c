@@ -147,15 +147,15 @@ static void each_entry_is_a_payment(void **state)
         sha256_add(&records, span_of(golden + at, ACH_RECORD_SIZE));
     }
     struct sha256 hash = sha256_end(&records);
-struct span batch = fingerprint_in(&t.in.transfers[3], FINGERPRINT_BATCH_KEY);
+    struct span batch = fingerprint_in(&t.in.transfers[3], FINGERPRINT_BATCH_KEY);
     (void)snprintf(
         metadata, sizeof metadata,
         "{\"ach_file\":\"ach-122105278-2611231305A\",\"sha256\":\"%s\",\"entries\":4,\"batch\":3,\"trace\":"
         "\"122105270000004\",\"batch_hash\":\"" SPAN_FMT "\"}",
         hex_text(span_of(hash.b, SHA256_SIZE), sha256), SPAN_ARG(batch));
-assert_int_equal(batch.n, 2 * BATCH_PRINT_SIZE);
-assert_false(span_eq(batch, fingerprint_in(&t.in.transfers[0], FINGERPRINT_BATCH_KEY)));
-assert_text(t.in.transfers[3].metadata, metadata);
+    assert_int_equal(batch.n, 2 * BATCH_PRINT_SIZE);
+    assert_false(span_eq(batch, fingerprint_in(&t.in.transfers[0], FINGERPRINT_BATCH_KEY)));
+    assert_text(t.in.transfers[3].metadata, metadata);
     drop(&t);
 }
 

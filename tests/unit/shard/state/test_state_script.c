@@ -199,7 +199,7 @@ int main(void)
         SCRIPT("status_reversal"),
         SCRIPT("status_requeue"),
         SCRIPT("status_streams"),
-SCRIPT("status_waiting"),
+        SCRIPT("status_waiting"),
     };
     hash_init();
     return cmocka_run_group_tests(tests, NULL, NULL);
