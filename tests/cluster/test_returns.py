@@ -6,6 +6,7 @@ import os
 
 from bank import Bank
 from harness import A, Cluster, check, main, same, settings, transfers, until
+from plain_ach import is_banking_day
 from returned import dishonored, returned
 
 
@@ -120,6 +121,24 @@ def test_all_nocs_of_a_receiver_apply():
         until("the retry has a NOC", lambda: c.ask("transfers", "show", "r08")["state"] == "changed")
         same(follow("after", corrects="r08", amount=5), "accepted", "a correction of a retry")
         same(c.ask("transfers", "show", "after")["entry_description"], "RENT", "its description")
+
+
+def test_the_answer_does_not_date_a_reversal_before_its_original():
+    with Cluster() as c:
+        Bank(c, A)
+        c.start()
+        c.run("upgrade", "finalize")
+        far = (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(minutes=30)).strftime("%H:%M")
+        c.apply(settings(A, windows={A: [("ND", far)]}))
+        today = datetime.datetime.now(datetime.timezone.utc).date()
+        days = (today + datetime.timedelta(n) for n in range(1, 9))
+        day = [d.isoformat() for d in days if is_banking_day(d)][1]
+        sent = transfers(A, 1, effective_date=day)
+        c.accept(sent)
+        c.run("windows", "close", A)
+        c.wait_files(A, "uploaded")
+        answer = c.submit([{"id": "back", "routing_number": A, "reverses": sent[0]["id"]}])[0]
+        check(answer["effective_date"] >= day, answer)
 
 
 def sent_once_more(c, bank, file, ids, item):

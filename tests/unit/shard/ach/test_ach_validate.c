@@ -337,8 +337,8 @@ static const struct {
     {rule_good, NULL},
     {rule_once, "hold_when is of level 2"},
     {rule_twice, "hold_when: two rules have the same name"},
-    {rule_empty,
-     "hold_when: a rule needs amount_over, first_payment, changed_account or per_receiver_per_day"},
+    {rule_empty, "hold_when: a rule needs amount_over, days_past, first_payment, changed_account or "
+                 "per_receiver_per_day"},
     {exposure_good, NULL},
     {exposure_once, "exposure is of level 2"},
     {exposure_nobody, "exposure: nobody is none of the shard's originators"},
