@@ -187,6 +187,7 @@ def files(s):
     api.post(FILE + "/resolve", WHY | {"as": "uploaded"}, file=rejected)
     until("it is resolved", lambda: api.get(FILE, file=rejected)["state"] == "uploaded")
     api.post(FILE + "/requeue", WHY, file=rejected)
+    nacha = nacha[:33] + (b"Z" if isinstance(nacha, bytes) else "Z") + nacha[34:]  # The shard refuses its own file.
     api.post("/v1/files", nacha, status=201)
     api.post("/v1/files", nacha, dry_run=True)
     api.post("/v1/files", nacha[:95], status=422)

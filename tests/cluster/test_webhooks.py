@@ -141,9 +141,11 @@ def check_file_over_http(c, node):
 def check_gateway(c, node, erp):
     """As a client of achgateway: files in and back, a cut-off, and what it hears of them."""
     text = get(node, f"/v1/files/{A}/{c.files(A)[0]['id']}/bytes").text
+    text = (text[:33] + "G" + text[34:]).replace("GOLDIE LOCKS", "GOLDEN LOCKS")  # A company's file, with new entries.
     for name in ("f1", "f2"):
         answer = ask(node, "POST", f"/shards/{A}/files/{name}", text, kind="text/plain")
         same((answer.status, answer.json()["id"], answer.json()["error"]), (200, name, ""), f"a file: {answer.text}")
+    same(answer.json()["duplicateOf"], "f1.ach", "the same bytes under another id")
     same(ask(node, "DELETE", f"/shards/{A}/files/f2").json()["successful"], True, "one of them taken back")
     same([f["Filename"] for f in get(node, f"/shards/{A}/files").json()["files"]], ["f1.ach"], "what waits")
     until("it may go", lambda: get(node, f"/v1/transfers/{A}/f1.ach-1").json()["state"] == "pending")
