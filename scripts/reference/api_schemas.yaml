@@ -95,6 +95,7 @@ Result:
     dry_run?: bool Present if this is the answer to a dry run of a single payment.
     state?: (cancelled|abandoned|held) Present if the payment is accepted but will not go out as things stand.
     note?: text A warning about an accepted payment.
+    duplicate_of?: text The id or name of the NACHA file that this payment's batch repeats.
     stream?: text The stream that takes it, if the shard has streams.
     next_window?: NextWindow The window that will take it.
     effective_date?: date The effective entry date that it will get.
@@ -177,6 +178,7 @@ PaymentRow:
     cancelled_index?: int The log index of its cancellation.
     held_index?: int The log index of its hold or quarantine.
     held_why?: text Why it is held or quarantined.
+    duplicate_of?: text The id of the NACHA file whose batch this payment's batch repeats.
     held_until?: time When its hold expires.
     refused_why?: text Why it was refused after a hold.
     reversed_by?: text The id of its reversal.

@@ -141,7 +141,7 @@ def check_file_over_http(c, node):
 def check_gateway(c, node, erp):
     """As a client of achgateway: files in and back, a cut-off, and what it hears of them."""
     text = get(node, f"/v1/files/{A}/{c.files(A)[0]['id']}/bytes").text
-    text = (text[:33] + "G" + text[34:]).replace("GOLDIE LOCKS", "GOLDEN LOCKS")  # A company's file, with new entries.
+    text = (text[:33] + "G" + text[34:]).replace("0910000197", "0910000198")  # A company's file, with other accounts.
     for name in ("f1", "f2"):
         answer = ask(node, "POST", f"/shards/{A}/files/{name}", text, kind="text/plain")
         same((answer.status, answer.json()["id"], answer.json()["error"]), (200, name, ""), f"a file: {answer.text}")
