@@ -195,6 +195,26 @@ static struct day date_of(struct span s)
     return day;
 }
 
+/* Return the meaning of a Federal Reserve status that a form for its report may omit. */
+static enum file_answer fed_answer_of(const struct ack_form *form, struct span word)
+{
+    static const struct {
+        const char *status;
+        enum file_answer answer;
+    } statuses[] = {
+        {"PENDED FILE ACCEPTED", FILE_ANSWER_ACKNOWLEDGED},
+        {"PENDED FILE REJECTED", FILE_ANSWER_REJECTED},
+        {"FILE ACCEPTED WITH BATCH LEVEL ERROR", FILE_ANSWER_PARTLY}, /* Cut to the field's 36 characters. */
+    };
+    bool is_fed = find(form->lines[0], span_str(PRINTED_TITLE)) < form->lines[0].n;
+    for (size_t i = 0; is_fed && i < sizeof statuses / sizeof *statuses; i++) {
+        if (text_is_upper(word, statuses[i].status)) {
+            return statuses[i].answer;
+        }
+    }
+    return FILE_ANSWER_NONE;
+}
+
 /* By the form's words. One that means two things means nothing. */
 static enum file_answer answer_of(const struct ack_form *form, struct span word)
 {
@@ -210,7 +230,7 @@ static enum file_answer answer_of(const struct ack_form *form, struct span word)
         }
         answer = is_one ? a : answer;
     }
-    return answer;
+    return answer != FILE_ANSWER_NONE ? answer : fed_answer_of(form, word);
 }
 
 static struct span without_directory(struct span name)

@@ -147,12 +147,25 @@ static void forms_are_checked(void **state)
     assert_form(TEXTS(S("{name}  {answer}")), "ack_forms: one blank stands for any number of them");
 }
 
+static void the_fed_ends_pended(void **state)
+{
+    (void)state;
+    struct span lines[] = {S("*ACKNOWLEDGEMENT OF ACH FILE DEPOSITS*"), S("FILE: {name}"),
+                           S("*FILE STATUS: {answer}")};
+    struct ack_form form = form_of(lines, 3);
+    assert_said(
+        &form,
+        "ACKNOWLEDGEMENT OF ACH FILE DEPOSITS\nFILE: a\nFILE STATUS: PENDED FILE ACCEPTED\n"
+        "ACKNOWLEDGEMENT OF ACH FILE DEPOSITS\nFILE: b\nFILE STATUS: PENDED FILE REJECTED\n"
+        "ACKNOWLEDGEMENT OF ACH FILE DEPOSITS\nFILE: c\nFILE STATUS: FILE ACCEPTED WITH BATCH LEVEL ERROR\n",
+        "1 a acknowledged\n4 b rejected\n7 c partly\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_block_for_each_file),
-        cmocka_unit_test(a_line_for_each_file),
-        cmocka_unit_test(nothing_is_guessed),
+        cmocka_unit_test(a_block_for_each_file), cmocka_unit_test(a_line_for_each_file),
+        cmocka_unit_test(nothing_is_guessed),    cmocka_unit_test(the_fed_ends_pended),
         cmocka_unit_test(forms_are_checked),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
