@@ -414,12 +414,12 @@ bool company_is_offset(const struct ach_parsed_entry *e)
     return span_is(e->name, "OFFSET") && e->individual_id.n == 0;
 }
 
-static void offset_check(struct sim *s, const struct delivery *d, const struct ach_parsed_batch *b)
+static void offset_check(struct sim *s, const struct delivery *d, const struct ach_parsed_batch *b,
+                         int64_t cents)
 {
     const struct ach_parsed_entry *offset = &b->entries[b->entries_count - 1];
     char account[32];
     char company[COMPANY_ID_SIZE_MAX + 1];
-    int64_t cents = 0;
     for (size_t i = 0; i + 1 < b->entries_count; i++) {
         cents += b->entries[i].amount.n;
     }
@@ -439,8 +439,12 @@ void company_check_file(struct sim *s, const struct delivery *d, const struct ac
     for (size_t i = 0; i < file->batches_count; i++) {
         const struct ach_parsed_batch *b = &file->batches[i];
         if (company_is_offset(&b->entries[b->entries_count - 1])) {
-            offset_check(s, d, b);
+            offset_check(s, d, b, 0);
             balanced++;
+        } else if (i + 1 < file->batches_count && company_is_offset(&b[1].entries[0])) {
+            offset_check(s, d, &b[1], b->control_debit.n + b->control_credit.n);
+            balanced++;
+            i++;
         } else {
             others += b->control_debit.n + b->control_credit.n > 0 ? 1 : 0;
         }

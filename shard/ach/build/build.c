@@ -41,6 +41,7 @@ struct batch_writer {
     uint64_t hash;
     int64_t cents;   /* Of side, known from the start. */
     bool has_offset; /* The same cents once more, on the other side. */
+    bool is_offset;  /* It holds only the offset of the batch before it. */
 };
 
 /* A blank record of this type, with its line end; moves on behind it. */
@@ -121,7 +122,9 @@ static int settles_minute(const struct shard_settings *s, const char *window)
 
 static unsigned service_class(const struct batch_writer *b)
 {
-    return b->has_offset ? SERVICE_MIXED : b->side == SIDE_CREDIT ? SERVICE_CREDITS : SERVICE_DEBITS;
+    return b->has_offset || b->is_offset ? SERVICE_MIXED
+           : b->side == SIDE_CREDIT      ? SERVICE_CREDITS
+                                         : SERVICE_DEBITS;
 }
 
 static void write_company(struct file_writer *w, const struct batch_writer *b, const struct ach_entry *first,
@@ -293,13 +296,13 @@ static void write_entry(struct file_writer *w, struct batch_writer *b, const str
 }
 
 /* The batch once more as one entry, on the originator's own account and the other side. */
-static void write_offset(struct file_writer *w, struct batch_writer *b, enum sec sec)
+static void write_offset(struct file_writer *w, struct batch_writer *b, enum sec sec, enum side side)
 {
     const struct offset_settings *o =
         FAULT_BUG("offset-of-another") ? &w->settings->originators[0].offset : &b->originator->offset;
     const struct transfer t = {
         .sec = sec,
-        .side = b->side == SIDE_DEBIT ? SIDE_CREDIT : SIDE_DEBIT,
+        .side = side,
         .account_type = o->account_type,
         .rdfi = o->rdfi,
         .account = o->account,
@@ -310,6 +313,35 @@ static void write_offset(struct file_writer *w, struct batch_writer *b, enum sec
     write_detail(w, b, &t, w->offset_sequence++);
     w->totals->offsets_count++;
     w->totals->offsets_hash = (w->totals->offsets_hash + o->rdfi.n / 10) % ENTRY_HASH_MODULUS;
+}
+
+static void finish_batch(struct file_writer *w, const struct batch_writer *b)
+{
+    struct ach_totals *totals = w->totals;
+    write_batch_control(w, b);
+    totals->hash = (totals->hash + b->hash) % ENTRY_HASH_MODULUS;
+    totals->debit.n += b->side == SIDE_DEBIT || b->has_offset ? b->cents : 0;
+    totals->credit.n += b->side == SIDE_CREDIT || b->has_offset ? b->cents : 0;
+}
+
+/* Write a CCD batch that offsets the finished batch of, with its dates. Service class 200 with a single entry
+ * distinguishes it from every batch of payments. */
+static void write_offset_batch(struct file_writer *w, const struct batch_writer *of,
+                               const struct ach_entry *first, enum side side)
+{
+    const struct transfer t = {.sec = SEC_CCD, .entry_description = span_str("OFFSET")};
+    const struct ach_entry entry = {
+        .transfer = &t, .effective = first->effective, .same_day = first->same_day};
+    struct batch_writer b = {
+        .originator = of->originator,
+        .side = side,
+        .number = ++w->totals->batches,
+        .cents = of->cents,
+        .is_offset = true,
+    };
+    write_batch_header(w, &b, &entry);
+    write_offset(w, &b, t.sec, side);
+    finish_batch(w, &b);
 }
 
 /* How many of the leading entries make one batch, and their cents. */
@@ -354,7 +386,9 @@ static size_t write_batch(struct file_writer *w, const struct ach_entry *entries
         return 0;
     }
     size_t n = batch_extent(w->settings, entries, count, &b.cents);
-    b.has_offset = w->settings->shard.balanced && b.cents > 0;
+    bool has_offset_batch = b.cents > 0 && ach_has_offset_batch(w->settings, first->sec);
+    enum side offset_side = b.side == SIDE_DEBIT ? SIDE_CREDIT : SIDE_DEBIT;
+    b.has_offset = w->settings->shard.balanced && b.cents > 0 && !has_offset_batch;
     write_batch_header(w, &b, &entries[0]);
     for (size_t i = 0; i < n && w->err == SG_OK; i++) {
         CHECK_IMPLIES(i > 0, entries[i].seq > entries[i - 1].seq);
@@ -365,12 +399,12 @@ static size_t write_batch(struct file_writer *w, const struct ach_entry *entries
         return 0;
     }
     if (b.has_offset) {
-        write_offset(w, &b, first->sec);
+        write_offset(w, &b, first->sec, offset_side);
     }
-    write_batch_control(w, &b);
-    totals->hash = (totals->hash + b.hash) % ENTRY_HASH_MODULUS;
-    totals->debit.n += b.side == SIDE_DEBIT || b.has_offset ? b.cents : 0;
-    totals->credit.n += b.side == SIDE_CREDIT || b.has_offset ? b.cents : 0;
+    finish_batch(w, &b);
+    if (has_offset_batch) {
+        write_offset_batch(w, &b, &entries[0], offset_side);
+    }
     return n;
 }
 

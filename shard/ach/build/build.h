@@ -11,7 +11,8 @@
  * are written in upper case, unless the settings keep theirs (before LEVEL_WRITTEN:
  * everything in upper case); spaces in account numbers are removed. With balanced
  * settings a batch that moves money ends with an offset entry on the originator's own
- * account; their trace numbers follow those of all other entries of the file.
+ * account, or is followed by a batch with that entry (ach_has_offset_batch()). The trace numbers of offsets follow
+ * those of all other entries of the file.
  *
  * Each transfer must have passed transfer_check() and ach_validate() with these
  * very settings. A text or amount that does not fit its field all the same makes a file that

@@ -321,6 +321,11 @@ bool ach_goes_on(const struct settings *s, const struct ach_entry *first, const 
     return !s->shard.balanced || cents + ach_amount(e).n <= max;
 }
 
+bool ach_has_offset_batch(const struct settings *s, enum sec sec)
+{
+    return s->shard.balanced && s->level >= LEVEL_STATUS && (sec == SEC_DISHONOR || sec_rules(sec)->is_debit);
+}
+
 /* What one file has so far, or may have. */
 struct load {
     size_t lines, traces;
@@ -360,7 +365,7 @@ size_t ach_fit_lines(const struct settings *s, const struct ach_entry *entries, 
         if (i == 0 || !ach_goes_on(s, &entries[first], &entries[i], cents)) {
             first = i;
             cents = 0;
-            l.lines += 2 + offset;
+            l.lines += 2 + offset + (ach_has_offset_batch(s, entries[i].transfer->sec) ? 2 : 0);
             l.traces += offset;
         }
         cents += amount;

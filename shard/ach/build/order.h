@@ -39,6 +39,10 @@ bool ach_is_behind(const struct settings *s, const struct ach_entry *e, const st
 bool ach_goes_on(const struct settings *s, const struct ach_entry *first, const struct ach_entry *e,
                  int64_t cents);
 
+/* Return true if the offset for a batch of this class goes into a CCD batch of its own, right after it. The rules allow
+ * no such entry among debit-only entries, dishonored returns or contested returns. */
+bool ach_has_offset_batch(const struct settings *s, enum sec sec);
+
 /* How many of the leading entries (ordered by ach_order()) fit into one file:
  * max_lines with filler counted, max_file_cents for debits and for credits, and
  * trace numbers from trace_start (1 to TRACE_SEQUENCE_MAX, CHECKed) without

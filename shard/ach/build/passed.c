@@ -5,6 +5,7 @@
 #include "shard/ach/format/records.h"
 #include "shard/ach/format/text.h"
 #include "shard/ach/rules/validate.h"
+#include "shard/ach/build/order.h"
 
 /* At most size characters of it, without blanks around, from its end or its beginning; nothing, where it says nothing. */
 static struct span some_of(struct span text, size_t size, bool from_end)
@@ -77,7 +78,7 @@ static bool is_forward(struct span records, enum side side)
 enum sg_err passed_check(const struct settings *s, const struct transfer *t, char *why, size_t why_size)
 {
     const size_t entry = ACH_RECORD_SIZE;
-    if (s->shard.balanced) {
+    if (s->shard.balanced && !ach_has_offset_batch(s, t->sec)) {
         return text_fail(why, why_size,
                          "sec: a batch that is passed on can't be balanced, as this routing number's are");
     }

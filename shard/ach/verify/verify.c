@@ -118,6 +118,7 @@ static enum sg_err batch_header(struct verifier *v)
         return SG_INVALID;
     }
     v->header = record;
+    v->previous = v->batch;
     v->batch = (struct batch_sums){0};
     v->class = ach_class_of(record + BH_SEC_AT);
     v->is_reversal = IS(record, BH_DESCRIPTION, "REVERSAL  ");

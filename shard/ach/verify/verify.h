@@ -23,7 +23,8 @@ unsigned verify_leave_of(const struct settings *s);
  * 1, addenda numbering, mandatory fields, effective dates on banking days and not
  * before the creation date, capitals in the descriptions that the rules define.
  *
- * An entry that balances its batch (service class 200, the last one) is known as such.
+ * An entry that balances its batch (service class 200, the last one) is known as such. So is the only entry of a CCD
+ * batch of service class 200 that balances the batch before it.
  *
  * Strict: for forward files of the classes of proto/sec.h as this program
  * writes them. For files of others use ach_parse(). It shares the field table

@@ -62,10 +62,11 @@ static bool is_offset(const struct verifier *v, const uint8_t *record)
 {
     uint8_t code = codes[verify_number(record + ED_CODE_AT, ED_CODE_SIZE)];
     int64_t cents = (int64_t)NUMBER(record, ED_AMOUNT);
+    bool is_alone = v->batch.records == 0 && IS(v->header, BH_SEC, "CCD");
+    const struct batch_sums *sums = is_alone ? &v->previous : &v->batch;
     return v->service_class == 200 && cents > 0 && record[ED_ADDENDA_AT] == '0' && verify_peek(v) == '8' &&
            (code == CODE_DEBIT || code == CODE_CREDIT) &&
-           v->batch.debit + (code == CODE_DEBIT ? cents : 0) ==
-               v->batch.credit + (code == CODE_CREDIT ? cents : 0);
+           sums->debit + (code == CODE_DEBIT ? cents : 0) == sums->credit + (code == CODE_CREDIT ? cents : 0);
 }
 
 /* May the batch hold an entry of this code? NULL, or what is wrong. */

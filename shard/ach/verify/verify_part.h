@@ -41,11 +41,11 @@ struct verifier {
     unsigned service_class;
     const struct ach_class *class;
     bool is_reversal;
-    bool is_returned; /* The batch has dishonored returns, and no payment. */
-    struct batch_sums batch;
-    uint64_t hash_sum;          /* Of the batches' hash fields. */
-    const uint8_t *first_trace; /* The first entry's, or NULL. */
-    const uint8_t *trace;       /* The last entry's. */
+    bool is_returned;                  /* The batch has dishonored returns, and no payment. */
+    struct batch_sums batch, previous; /* This batch, and the one before it. */
+    uint64_t hash_sum;                 /* Of the batches' hash fields. */
+    const uint8_t *first_trace;        /* The first entry's, or NULL. */
+    const uint8_t *trace;              /* The last entry's. */
     /* The same of the entries that balance a batch, which are numbered by themselves; or NULL. */
     const uint8_t *first_offset, *offset;
     struct ach_totals totals;

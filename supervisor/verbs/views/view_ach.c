@@ -34,7 +34,9 @@ struct batch_starts view_batch_starts(const struct view *v, const struct file_ro
     struct batch_start *rows = arena_array(a, file.batches_count, sizeof *rows);
     for (size_t i = 0; i < file.batches_count; i++) {
         const struct ach_parsed_batch *b = &file.batches[i];
-        if (b->entries_count > 0) {
+        /* An offset in a batch of its own is no payment, and is numbered after all payments. */
+        bool is_offset = b->service_class == 200 && b->entries_count == 1 && span_is(b->sec, "CCD");
+        if (b->entries_count > 0 && !is_offset) {
             uint32_t trace = (uint32_t)(b->entries[0].trace % (TRACE_SEQUENCE_MAX + 1));
             rows[starts.count++] = (struct batch_start){trace, b->odfi, b->number};
         }

@@ -14,6 +14,8 @@
 #include "shard/ach/format/parse.h"
 #include "shard/ach/verify/verify.h"
 #include "tests/support/ach_sample.h"
+#include "shard/ach/rules/validate.h"
+#include "shard/ach/build/dishonor.h"
 
 #define LINE_SIZE (ACH_RECORD_SIZE + 1)
 #define ENTRIES_MAX 16
@@ -138,6 +140,62 @@ static void test_balanced_same_day(void **state)
     assert_true(ach_goes_on(s, &entries[0], &entries[1], t[0].amount.n));
     entries[0].same_day = entries[1].same_day = true;
     assert_false(ach_goes_on(s, &entries[0], &entries[1], t[0].amount.n));
+}
+
+static void test_balanced_debit_only(void **state)
+{
+    (void)state;
+    struct settings *s = ach_sample_balanced();
+    struct transfer t = ach_sample_transfer(0);
+    t.sec = SEC_TEL;
+    t.side = SIDE_DEBIT;
+    s->level = LEVEL_STATUS;
+    struct bytes out = build_ok(s, &t, 1);
+    assert_columns(&out, 2, 1, 4, "5225");
+    assert_columns(&out, 4, 1, 10, "8225000001");
+    assert_columns(&out, 5, 51, 63, "CCDOFFSET    ");
+    assert_columns(&out, 6, 1, 3, "622");
+    assert_columns(&out, 6, 88, 94, "0000002");
+    bytes_release(&out);
+    s->level = LEVEL_STATUS - 1;
+    out = build_ok(s, &t, 1);
+    assert_columns(&out, 2, 1, 4, "5200");
+    assert_columns(&out, 4, 1, 3, "622");
+    bytes_release(&out);
+}
+
+static void test_balanced_dishonor(void **state)
+{
+    (void)state;
+    struct settings *s = ach_sample_balanced();
+    struct arena a = ARENA_INIT;
+    const struct transfer payment = ach_sample_transfer(0);
+    const struct command_item item = {.side = SIDE_DEBIT,
+                                      .amount = {2599},
+                                      .reason = span_str("R01"),
+                                      .day = DAY_NONE,
+                                      .original_trace = 122105270000004,
+                                      .trace = 91000010000001};
+    const struct dishonor d = {.settings = s,
+                               .payment = &payment,
+                               .item = &item,
+                               .code = span_str("R68"),
+                               .entry =
+                                   span_str("626122105278123456789        0000002599               PAT DOE")};
+    struct transfer t;
+    char why[200];
+    assert_int_equal(dishonor_write(&d, &a, &t, why, sizeof why), SG_OK);
+    t.dishonors = 1;
+    s->level = LEVEL_STATUS - 1;
+    assert_int_equal(ach_validate(s, &t, why, sizeof why), SG_INVALID);
+    s->level = LEVEL_STATUS;
+    assert_int_equal(ach_validate(s, &t, why, sizeof why), SG_OK);
+    struct bytes out = build_ok(s, &t, 1);
+    assert_columns(&out, 5, 1, 10, "8225000002");
+    assert_columns(&out, 7, 1, 3, "622");
+    assert_columns(&out, 7, 30, 39, "0000002599");
+    bytes_release(&out);
+    arena_release(&a);
 }
 
 /* Nothing moves, so there is nothing to balance. */
@@ -562,6 +620,8 @@ int main(void)
         cmocka_unit_test(test_balanced_is_split),
         cmocka_unit_test(test_balanced_by_account),
         cmocka_unit_test(test_balanced_same_day),
+        cmocka_unit_test(test_balanced_debit_only),
+        cmocka_unit_test(test_balanced_dishonor),
         cmocka_unit_test(test_balanced_prenotes),
         cmocka_unit_test(test_totals),
         cmocka_unit_test(test_crlf),

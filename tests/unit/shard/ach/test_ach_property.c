@@ -18,6 +18,7 @@
 #include "shard/ach/verify/verify.h"
 #include "tests/support/ach_sample.h"
 #include "tests/support/test_random.h"
+#include "proto/level.h"
 
 #define COUNT_MAX 400
 
@@ -202,6 +203,19 @@ static uint32_t assert_file(struct span file, const struct settings *s, const st
         const struct ach_parsed_batch *b = &f.batches[i];
         bool has_offset = s->shard.balanced && b->control_debit.n > 0;
         assert_true(n < count);
+        if (s->shard.balanced && s->level >= LEVEL_STATUS && sec_rules(entries[n].transfer->sec)->is_debit &&
+            b->control_debit.n + b->control_credit.n > 0) {
+            const struct ach_parsed_batch *own = &f.batches[++i];
+            assert_true(i < f.batches_count && own->entries_count == 1 && span_is(own->sec, "CCD"));
+            assert_true(span_eq(own->effective, b->effective) && span_eq(own->company_id, b->company_id));
+            assert_true(own->control_debit.n == b->control_credit.n &&
+                        own->control_credit.n == b->control_debit.n);
+            assert_true(own->entries[0].trace == 122105270000000 + trace_start + count + offsets++);
+            sums->debit -= own->control_debit.n;
+            sums->credit -= own->control_credit.n;
+            sums->entries--;
+            has_offset = false;
+        }
         assert_batch(b, s, &entries[n], has_offset);
         if (has_offset) {
             enum side side = entries[n].transfer->side;
