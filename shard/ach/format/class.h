@@ -24,6 +24,9 @@ struct ach_class {
     const char *description;    /* Filled up with blanks: the only one, but for reversals; NULL: any. */
     uint32_t max_cents;         /* Of an entry; 0: the field's own limit. */
     uint32_t addenda_max;
+    const char *addenda_types; /* Of a forward entry, two digits each; NULL: only 05. */
+    const char *codes;         /* The transaction codes of a forward entry, two digits each; NULL: any. */
+    bool is_non_monetary;      /* Every amount is zero. */
 };
 
 /* NULL: no class is called so. */

@@ -87,6 +87,7 @@ struct ach_check {
     uint64_t entry_line;            /* 0: there is none whose addenda may follow. */
     uint64_t addenda;               /* behind it. */
     bool is_entry_cut;
+    bool has_reason; /* An addenda record of type 98 or 99 follows that entry. */
     bool has_trace;
     uint8_t trace[15];
     uint64_t hash_sum; /* Of the batches' hash fields. */

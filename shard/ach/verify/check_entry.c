@@ -28,6 +28,24 @@ static struct code code_of(unsigned number)
     return code;
 }
 
+/* Return true if the two characters at p are one of the pairs in list. */
+static bool is_listed(const char *list, const uint8_t *p)
+{
+    for (; *list != '\0'; list += 2) {
+        if (memcmp(list, p, 2) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_inbound_entry(const uint8_t *r)
+{
+    uint64_t number = 0;
+    return DIGITS(r, ED_CODE, &number) && code_of((unsigned)number).is_known &&
+           code_of((unsigned)number).is_inbound;
+}
+
 static void code_look(struct ach_check *c, struct code code, unsigned number)
 {
     unsigned column = COLUMN(ED_CODE);
@@ -55,6 +73,10 @@ static void code_look(struct ach_check *c, struct code code, unsigned number)
 static void amount_look(struct ach_check *c, struct code code, uint64_t cents)
 {
     bool is_ruled = code.is_known && c->class != NULL && c->class->is_interpreted && !code.is_inbound;
+    if (c->class != NULL && c->class->is_non_monetary && cents != 0) {
+        check_tell(c, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT), "the amount must be zero in a batch of class %.3s",
+                   c->class->code);
+    }
     if (is_ruled && (code.is_prenote || code.is_zero) != (cents == 0)) {
         check_tell(c, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT), "%s",
                    cents == 0 ? "an amount of zero is a prenote's or a zero-dollar entry's"
@@ -100,10 +122,12 @@ static void receiver_look(struct ach_check *c, uint64_t line, const uint8_t *r)
     }
 }
 
-/* The last entry of a mixed batch, if it makes debits and credits equal: known by what follows. */
+/* The last entry of a mixed batch, if it makes debits and credits equal: known by what follows. A debit-only class
+ * has no such exception. */
 static bool is_offset(const struct ach_check *c, uint8_t next)
 {
-    return next == '8' && c->addenda == 0 && c->batch.debit == c->batch.credit && c->batch.debit > 0;
+    return (c->class == NULL || !c->class->is_debit) && next == '8' && c->addenda == 0 &&
+           c->batch.debit == c->batch.credit && c->batch.debit > 0;
 }
 
 static void fields_look(struct ach_check *c, const uint8_t *r)
@@ -167,6 +191,11 @@ void check_entry(struct ach_check *c, const uint8_t *r)
     struct code code =
         DIGITS(r, ED_CODE, &number) ? code_of((unsigned)number) : (struct code){.is_known = false};
     code_look(c, code, (unsigned)number);
+    if (code.is_known && !code.is_inbound && c->class != NULL && c->class->codes != NULL &&
+        !is_listed(c->class->codes, r + ED_CODE_AT)) {
+        check_tell(c, ACH_RULE_CODE, COLUMN(ED_CODE), "class %.3s does not allow transaction code %02u",
+                   c->class->code, (unsigned)number);
+    }
     direction_look(c, code.is_inbound);
     if (DIGITS(r, ED_RDFI, &rdfi) && !verify_routing_number(r + ED_RDFI_AT)) {
         check_tell(c, ACH_RULE_CHECK_DIGIT, COLUMN(ED_CHECK), "the receiving DFI's check digit is wrong");
@@ -190,9 +219,31 @@ void check_entry(struct ach_check *c, const uint8_t *r)
     c->entry_line = c->line;
     c->is_entry_cut = c->is_cut;
     c->addenda = 0;
+    c->has_reason = false;
 }
 
 /* --- Addenda -------------------------------------------------------------------------------------- */
+
+/* A return or NOC has type 99 or 98. Only an IAT return also repeats the addenda of its forward entry. */
+static void check_addenda_type(struct ach_check *c, const uint8_t *r)
+{
+    bool is_reason = IS(r, AD_CODE, "98") || IS(r, AD_CODE, "99");
+    c->has_reason |= is_reason;
+    if (c->class == NULL) {
+        return;
+    }
+    bool is_forward =
+        is_listed(c->class->addenda_types != NULL ? c->class->addenda_types : "05", r + AD_CODE_AT);
+    if (!is_inbound_entry(c->entry)) {
+        if (!is_forward) {
+            check_tell(c, ACH_RULE_ADDENDA, COLUMN(AD_CODE),
+                       "a forward entry of class %.3s does not allow this addenda type", c->class->code);
+        }
+    } else if (!is_reason && !(is_forward && !c->class->is_interpreted)) {
+        check_tell(c, ACH_RULE_ADDENDA, COLUMN(AD_CODE),
+                   "the addenda type must be 99 for a return, or 98 for a NOC");
+    }
+}
 
 void check_addenda(struct ach_check *c, const uint8_t *r)
 {
@@ -208,8 +259,9 @@ void check_addenda(struct ach_check *c, const uint8_t *r)
                      is_05                  ? ACH_ADDENDA_05
                      : IS(r, AD_CODE, "98") ? ACH_ADDENDA_98
                      : IS(r, AD_CODE, "99") ? ACH_ADDENDA_99
-                                            : ACH_RECORD_KINDS,
+                                            : ACH_ADDENDA_PASSED,
                      r);
+    check_addenda_type(c, r);
     bool is_return = IS(r, AD_CODE, "99");
     if ((is_return || IS(r, AD_CODE, "98")) &&
         (r[AR_REASON_AT] != (is_return ? 'R' : 'C') || !check_digits(r + AR_REASON_AT + 1, 2, &n))) {
@@ -241,7 +293,13 @@ void check_entry_end(struct ach_check *c, uint8_t next)
     if (c->service_class == 200 && !c->is_entry_cut && !is_offset(c, next)) {
         receiver_look(c, c->entry_line, e);
     }
-    if ((c->addenda > 0) != (e[ED_ADDENDA_AT] == '1')) {
+    if (!c->is_entry_cut && !c->has_reason && !c->has_forward && is_inbound_entry(e) && !IS(c->header, BH_SEC, "DNE")) {
+        check_tell_at(
+            c, c->entry_line, ACH_RULE_CODE, COLUMN(ED_CODE),
+            "this transaction code is for a return or NOC, but no addenda record of type 99 or 98 follows");
+    }
+    bool is_bad_digit = !c->is_entry_cut && e[ED_ADDENDA_AT] > '1' && e[ED_ADDENDA_AT] <= '9';
+    if (is_bad_digit || (c->addenda > 0) != (e[ED_ADDENDA_AT] == '1')) {
         check_tell_at(c, c->entry_line, ACH_RULE_ADDENDA, COLUMN(ED_ADDENDA),
                       c->addenda > 0 ? "the addenda indicator is not 1, and addenda follow"
                                      : "the addenda indicator is not 0, and no addenda follow");

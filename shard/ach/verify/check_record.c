@@ -66,7 +66,10 @@ void check_characters(struct ach_check *c, enum ach_record_kind kind, const uint
         return;
     }
     for (size_t i = 0; i < ACH_FIELDS_COUNT; i++) {
-        const struct ach_field *f = &ach_fields[i];
+        struct ach_field field = ach_fields[i];
+        const struct ach_field *f = &field;
+        /* Our own files leave the message authentication code blank, but the rules allow one. */
+        field.kind = i == ACH_BC_MAC ? ACH_ALPHA : field.kind;
         /* The settlement date is the operator's: it stands in what a bank sends back. The creation time is optional. */
         bool is_skipped = i == ACH_BH_SETTLEMENT || (i == ACH_FH_TIME && IS(record, FH_TIME, "    "));
         for (unsigned k = 0; f->record == kind && !is_skipped && k < f->size; k++) {
