@@ -1,4 +1,5 @@
 #include "shard/ach/format/reason.h"
+#include "proto/level.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -123,5 +124,21 @@ const struct ach_reason *ach_reason_of(struct span code)
 const char *ach_reason_text(struct span code)
 {
     const struct ach_reason *reason = ach_reason_of(code);
+    return reason != NULL ? reason->text : "";
+}
+
+const struct ach_reason *ach_reason_at(struct span code, uint32_t level)
+{
+    /* Its deadline runs from the RDFI's sanctions determination, a date that no record carries. */
+    static const struct ach_reason sanctions = {
+        .code = "R90",
+        .text = "entry returned due to RDFI's sanctions compliance obligations",
+        .is_untimed = true};
+    return level >= LEVEL_STATUS && span_is(code, sanctions.code) ? &sanctions : ach_reason_of(code);
+}
+
+const char *ach_reason_text_at(struct span code, uint32_t level)
+{
+    const struct ach_reason *reason = ach_reason_at(code, level);
     return reason != NULL ? reason->text : "";
 }

@@ -17,7 +17,11 @@ struct ach_reason {
     bool is_unauthorized, is_administrative; /* Counted apart in return rates. */
 };
 
-/* NULL: no such code is known here. Case counts. */
+/* Look up a code as this format level knows it: level 3 adds R90. Return NULL, or "", for an unknown code. */
+const struct ach_reason *ach_reason_at(struct span code, uint32_t level);
+const char *ach_reason_text_at(struct span code, uint32_t level);
+
+/* Look up a code as levels 1 and 2 know it. NULL: no such code. Case counts. */
 const struct ach_reason *ach_reason_of(struct span code);
 /* Its text; "" for a code that is not known. */
 const char *ach_reason_text(struct span code);

@@ -3,6 +3,7 @@
 #include "proto/level.h"
 #include "proto/transfer_check.h"
 #include "shard/ach/rules/validate.h"
+#include "shard/ach/format/text.h"
 
 /* Who has a list sends nothing beside it. */
 static bool is_allowed(uint32_t bits, unsigned one)
@@ -29,6 +30,10 @@ static void admit_to_shard(const struct settings *s, const struct transfer *t, s
     }
     if (s->level >= LEVEL_MICRO_ADMIT) {
         ach_micro_debit_check(t, r);
+    }
+    if (s->level >= LEVEL_STATUS && !transfer_is_answer(t) && !sec_is_passed(t->sec) && t->account.n > 0 &&
+        text_is_blank_or_zero(t->account) && !rejection_has(r, FIELD_ACCOUNT)) {
+        rejection_add(r, FIELD_ACCOUNT, "account: must not be all zeros; give the receiver's account number");
     }
 }
 

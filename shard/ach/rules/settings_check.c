@@ -177,10 +177,16 @@ static enum sg_err rules_check(const struct shard_settings *s, char *why, size_t
     return SG_OK;
 }
 
-static enum sg_err refuse_after_check(const struct shard_settings *s, char *why, size_t why_size)
+static enum sg_err refuse_after_check(const struct shard_settings *s, uint32_t level, char *why,
+                                      size_t why_size)
 {
     for (size_t i = 0; i < s->refuse_after_count; i++) {
-        if (ach_reason_of(s->refuse_after[i]) == NULL || s->refuse_after[i].p[0] != 'R') {
+        if (ach_reason_at(s->refuse_after[i], level) == NULL &&
+            ach_reason_at(s->refuse_after[i], LEVEL_MAX) != NULL) {
+            return text_fail(why, why_size,
+                             "refuse_after: R90 needs level 3: run 'shardgate upgrade finalize' first");
+        }
+        if (ach_reason_at(s->refuse_after[i], level) == NULL || s->refuse_after[i].p[0] != 'R') {
             return text_fail(why, why_size, "refuse_after: codes of returns are expected, like R02");
         }
     }
@@ -436,7 +442,7 @@ enum sg_err ach_settings_check(const struct settings *s, char *why, size_t why_s
         err = rules_check(&s->shard, why, why_size);
     }
     if (err == SG_OK) {
-        err = refuse_after_check(&s->shard, why, why_size);
+        err = refuse_after_check(&s->shard, s->level, why, why_size);
     }
     if (err == SG_OK) {
         err = way_check(s, why, why_size);

@@ -2,6 +2,7 @@
 
 #include "shard/ach/calendar/calendar.h"
 #include "shard/state/inbound/returns.h"
+#include "proto/level.h"
 
 #define DAY_MS 86400000
 
@@ -125,7 +126,7 @@ static enum sg_err read_return(const struct fact_reader *r, const struct transfe
     enum sg_err err = read_delivery(r, row, out);
     if (err == SG_OK && row->returned != 0) {
         err = state_item(r->rows, row->returned, r->arena, &item);
-        out->return_reason = err == SG_OK ? ach_reason_of(item.item.reason) : NULL;
+        out->return_reason = err == SG_OK ? ach_reason_at(item.item.reason, LEVEL_STATUS) : NULL;
         item.dishonored_by = err == SG_OK ? item.dishonored_by : 0;
         err = ok_if_missing(err);
     }

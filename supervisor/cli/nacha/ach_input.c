@@ -117,7 +117,7 @@ json_t *ach_entry_json(const struct cli *c, const struct ach_parsed_batch *b,
         const struct ach_parsed_addenda *a = &e->addenda[0];
         (void)snprintf(trace, sizeof trace, "%015" PRIu64, a->original_trace);
         view_add(o, "reason", view_text(a->reason));
-        view_add(o, "reason_text", json_string(ach_reason_text(a->reason)));
+        view_add(o, "reason_text", json_string(ach_reason_text_at(a->reason, LEVEL_MAX)));
         view_add(o, "original_trace", json_string(trace));
         if (a->type == 98) {
             view_add(o, "corrected",

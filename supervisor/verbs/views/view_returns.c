@@ -42,7 +42,8 @@ static json_t *item_json(const struct view *v, const struct item_row *row)
     view_add(o, "state", json_string(state_of(row)));
     view_add(o, "transfer", payment_id(v, row->fault == ITEM_FAULT_UNKNOWN ? 0 : i->seq));
     view_add(o, "code", view_text(i->reason));
-    view_add(o, "reason", i->why.n > 0 ? view_text(i->why) : json_string(ach_reason_text(i->reason)));
+    view_add(o, "reason",
+             i->why.n > 0 ? view_text(i->why) : json_string(ach_reason_text_at(i->reason, LEVEL_MAX)));
     view_add(o, "side", json_string(side_name(i->side)));
     view_add(o, "amount", json_integer(i->amount.n));
     view_add(o, "settled", day_is_none(i->day) ? json_null() : json_string(day_text(i->day, day)));
@@ -269,7 +270,7 @@ static json_t *item_summary(const struct view *v, uint64_t number)
     json_t *o = json_pack("{s:o}", "item", view_number(number));
     if (state_item(v->rows, number, &a, &row) == SG_OK) {
         view_add(o, "code", view_text(row.item.reason));
-        view_add(o, "reason", json_string(ach_reason_text(row.item.reason)));
+        view_add(o, "reason", json_string(ach_reason_text_at(row.item.reason, LEVEL_MAX)));
         view_add(o, "settled",
                  day_is_none(row.item.day) ? json_null() : json_string(day_text(row.item.day, day)));
         view_add(o, "inbound", view_number(row.inbound));

@@ -8,6 +8,9 @@
 
 #include "shard/ach/rules/admit.h"
 #include "tests/support/ach_sample.h"
+#include "proto/level.h"
+#include "shard/ach/format/reason.h"
+#include "shard/ach/rules/validate.h"
 
 /* The sample's first payment is a PPD credit of northwind. */
 static enum sg_err admit(const struct settings *s, const struct transfer *t, struct day today, char *why,
@@ -76,8 +79,40 @@ static void test_retired(void **state)
     assert_int_equal(admit(s, &t, DAY_NONE, why, sizeof why), SG_OK);
 }
 
+static void test_account_of_zeros(void **state)
+{
+    (void)state;
+    struct settings *s = ach_sample_settings();
+    struct transfer t = ach_sample_transfer(0);
+    char why[256] = "";
+    t.account = span_str("000 00");
+    s->level = LEVEL_STATUS;
+    assert_int_equal(admit(s, &t, DAY_NONE, why, sizeof why), SG_INVALID);
+    assert_non_null(strstr(why, "account: must not be all zeros"));
+    s->level = LEVEL_STATUS - 1;
+    assert_int_equal(admit(s, &t, DAY_NONE, why, sizeof why), SG_OK);
+}
+
+static void test_r90_is_known_from_level_3(void **state)
+{
+    (void)state;
+    struct settings *s = ach_sample_settings();
+    struct span code = span_str("R90");
+    char why[256] = "";
+    s->shard.refuse_after = &code;
+    s->shard.refuse_after_count = 1;
+    s->level = LEVEL_STATUS;
+    assert_int_equal(ach_settings_check(s, why, sizeof why), SG_OK);
+    assert_true(ach_reason_at(code, s->level)->is_untimed);
+    s->level = LEVEL_STATUS - 1;
+    assert_int_equal(ach_settings_check(s, why, sizeof why), SG_INVALID);
+    assert_null(ach_reason_at(code, s->level));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_table), cmocka_unit_test(test_retired)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_table), cmocka_unit_test(test_account_of_zeros),
+                                       cmocka_unit_test(test_r90_is_known_from_level_3),
+                                       cmocka_unit_test(test_retired)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
