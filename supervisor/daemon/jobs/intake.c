@@ -17,8 +17,10 @@
 #include "proto/client.h"
 #include "proto/level.h"
 #include "shard/ach/import/intake.h"
+#include "supervisor/daemon/jobs/intake_overlap.h"
 #include "supervisor/daemon/jobs/intake_places.h"
 #include "supervisor/input/ach_submission.h"
+#include "supervisor/node/bank_dirs.h"
 
 enum ending {
     ENDING_NONE,   /* It goes on. */
@@ -38,6 +40,7 @@ struct intake {
     unsigned refused_count; /* Reasons in failed_dir. */
     bool is_stuck;          /* In this round a file was gone through and could not be moved. */
     int64_t now_s;          /* As this look began. */
+    struct bytes bank_dirs; /* From node_bank_dirs(), as this look began. */
 
     /* The file under way. Of the work while there is one, else of the loop. */
     char name[INTAKE_NAME_SIZE]; /* The next look is for one behind it. */
@@ -186,7 +189,8 @@ static void find_run(struct work *w)
 {
     struct intake *x = CONTAINER_OF(w, struct intake, work);
     x->ending = ENDING_LATER;
-    x->is_there = intake_places_check(&x->config->intake, &x->why) && next_name(x);
+    x->is_there = intake_places_check(&x->config->intake, &x->why) &&
+                  intake_is_apart(&x->config->intake, span_bytes(&x->bank_dirs), &x->why) && next_name(x);
     if (!x->is_there) {
         x->refused_count = intake_reasons_count(&x->config->intake);
         return;
@@ -495,6 +499,7 @@ static void look_run(struct task *t)
 {
     struct intake *x = CONTAINER_OF(t, struct intake, look);
     x->now_s = loop_wall_ms(x->loop) / 1000;
+    node_bank_dirs(x->node, &x->bank_dirs);
     elsewhere(x, find_run, find_done);
 }
 
@@ -517,5 +522,6 @@ void intake_free(struct intake *x)
 {
     loop_cancel(x->loop, &x->look);
     forget(x);
+    bytes_release(&x->bank_dirs);
     mem_free(x);
 }

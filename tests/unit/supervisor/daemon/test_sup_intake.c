@@ -19,6 +19,7 @@
 #include "tests/support/ach_sample.h"
 #include "tests/support/test_dir.h"
 #include "tests/support/test_loop.h"
+#include "supervisor/node/bank_dirs.h"
 
 #define GOLDEN SHARDGATE_TEST_DIR "/golden/nacha_example.ach"
 #define GOLDEN_SIZE 1900
@@ -44,6 +45,7 @@ static struct {
     void (*meanwhile)(void); /* Once, before payments are answered. */
     struct node_config config;
     struct intake *intake;
+    const char *bank_dir;
 } world;
 
 static void answer_run(struct task *t)
@@ -103,6 +105,15 @@ void node_request(struct node *n, const char *who, const char *from, struct span
     loop_after(test_loop_seam(world.time), &world.answer, 1);
     bytes_release(&settings);
     arena_release(&a);
+}
+
+void node_bank_dirs(const struct node *n, struct bytes *out)
+{
+    (void)n;
+    bytes_clear(out);
+    if (world.bank_dir != NULL) {
+        bytes_append(out, world.bank_dir, strlen(world.bank_dir) + 1);
+    }
 }
 
 void node_intake_trouble(struct node *n, const char *why)
@@ -403,6 +414,22 @@ static void a_missing_directory_is_told(void **state)
     assert_non_null(strstr(world.trouble, "/in: No such file or directory"));
 }
 
+static void a_drop_dir_is_no_intake_directory(void **state)
+{
+    char alias[PATH_SIZE];
+    (void)state;
+    (void)snprintf(alias, sizeof alias, "%s", path_of("done/../in/"));
+    world.bank_dir = alias;
+    put("in/a.ach", 'A', GOLDEN_SIZE, true);
+    begin();
+    assert_int_equal(world.requests, 0);
+    assert_true(is_there("in/a.ach"));
+    assert_non_null(strstr(world.trouble, "Give intake a directory of its own"));
+    world.bank_dir = NULL;
+    test_loop_advance(world.time, ROUND_MS);
+    assert_true(is_there("done/a.ach"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, make, drop)
@@ -413,6 +440,7 @@ int main(void)
         TEST(a_missing_directory_is_told),         TEST(a_cancelled_file_is_not_taken),
         TEST(a_file_of_tomorrow_is_judged_today),  TEST(a_very_large_file_is_left_to_people),
         TEST(what_cant_be_moved_is_not_submitted), TEST(what_is_stuck_is_tried_seldom),
+        TEST(a_drop_dir_is_no_intake_directory),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
