@@ -397,7 +397,7 @@ FileDetails:
     if_not_send_again?: text The command that sends it again if the bank does not.
     if_not_give_up?: text The command that abandons it if the bank does not.
     batch_totals: Batch[]? Its batches, or null if the node cannot read its bytes.
-    waits: text? Why nothing of the shard is being uploaded.
+    waits: text? Why the file is not at the bank yet, such as the last error of its upload.
     sent_bytes: int? The bytes sent so far, during an upload.
 Member:
   doc: A payment in a file.
@@ -1296,6 +1296,7 @@ Plan:
     differences?: text[][] The changed keys of each object in `changes`.
     objects?: PlanObject[] The objects in `changes`, for programs.
     risks?: Risk[] The risk of each object in `changes`.
+    affected_shards?: aba[] The shards whose accepted payments the change affects, as named in `warnings`.
     unnamed?: Unnamed
     operation?: text The id of the operation that it starts or cancels.
     proposal?: text The id of the proposal that a second person must approve.

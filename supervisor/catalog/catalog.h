@@ -203,6 +203,8 @@ struct catalog_plan {
     size_t shards_count;
     struct span *warnings; /* What a person should know before it is done. */
     size_t warnings_count;
+    struct aba *affected; /* The shards that a warning about accepted payments names. */
+    size_t affected_count;
     struct aba retiring; /* A shard that would take no new payments from then on; 0: none. */
     size_t retiring_count;
     const struct catalog_unnamed *unnamed; /* NULL: not told. */

@@ -437,17 +437,6 @@ static bool stay_retired(const struct catalog_model *m, struct shard_settings *s
     return comes_back;
 }
 
-/* More lines than the plan has room for. */
-static void warn(struct catalog_plan *out, struct arena *a, const char *text)
-{
-    struct span *all = arena_array(a, out->warnings_count + 1, sizeof *all);
-    if (out->warnings_count > 0) {
-        memcpy(all, out->warnings, out->warnings_count * sizeof *all);
-    }
-    all[out->warnings_count++] = span_str(text);
-    out->warnings = all;
-}
-
 enum sg_err catalog_plan_rollback(const struct catalog_model *m, uint64_t version, struct arena *a,
                                   struct catalog_plan *out, char *why, size_t why_size)
 {
@@ -487,24 +476,27 @@ enum sg_err catalog_plan_rollback(const struct catalog_model *m, uint64_t versio
     }
     enum sg_err err = catalog_plan(m, &then, a, out, why, why_size);
     if (err == SG_OK && later_count > 0) {
-        warn(out, a,
-             arena_printf(a,
-                          "what came later stays (%zu, the first is %.*s): nothing uses it that did not then",
-                          later_count, (int)(later.n - 2), (const char *)later.p + 2));
+        catalog_warn(
+            out, a,
+            arena_printf(a,
+                         "what came later stays (%zu, the first is %.*s): nothing uses it that did not then",
+                         later_count, (int)(later.n - 2), (const char *)later.p + 2));
     }
     if (err == SG_OK && retired.n != 0) {
         char aba[ABA_TEXT_SIZE];
-        warn(out, a,
-             arena_printf(
-                 a,
-                 "what was retired since stays so, as shard %s: 'shardgate shards create' lets one take "
-                 "payments again",
-                 aba_text(retired, aba)));
+        catalog_warn(
+            out, a,
+            arena_printf(
+                a,
+                "what was retired since stays so, as shard %s: 'shardgate shards create' lets one take "
+                "payments again",
+                aba_text(retired, aba)));
     }
     if (err == SG_OK && is_about_people) {
-        warn(out, a,
-             "users, services and tokens stay as they are: who was shut out is not let in again by going "
-             "back");
+        catalog_warn(
+            out, a,
+            "users, services and tokens stay as they are: who was shut out is not let in again by going "
+            "back");
     }
     return err;
 }

@@ -422,6 +422,8 @@ static void merge_defaults(struct planner *p)
     after.retention_days = after.retention_days == 0 ? have->retention_days : after.retention_days;
     after.rdfi = after.rdfi.unknown == RDFI_UNSET ? have->rdfi : after.rdfi;
     p->merged.four_eyes = after.four_eyes;
+    p->merged.unknown_routing_number = after.unknown_routing_number;
+    p->merged.template = after.template;
     p->merged.hooks = after.hooks;
     p->merged.hooks_count = after.hooks_count;
     const struct defaults_settings before = catalog_defaults(have);
@@ -595,5 +597,7 @@ enum sg_err catalog_plan(const struct catalog_model *m, const struct cluster_set
     for (size_t i = 0; i < wanted->calendars_count; i++) {
         warn_of_no_window(&p, &wanted->calendars[i]);
     }
-    return catalog_check(m->level.level, &p.merged, m->nodes, m->nodes_count, why, why_size);
+    catalog_warn_of_impact(m, &p.merged, a, out);
+    err = catalog_check(m->level.level, &p.merged, m->nodes, m->nodes_count, why, why_size);
+    return err == SG_OK ? catalog_check_template(m, &p.merged, a, out, why, why_size) : err;
 }

@@ -50,6 +50,19 @@ bool catalog_has_template(const struct catalog_model *m, const struct cluster_se
 /* Do shards go by something in them? Then their settings are dated by them, too. */
 bool catalog_defaults_count(const struct defaults_settings *d);
 
+/* Append a warning to a finished plan. */
+void catalog_warn(struct catalog_plan *out, struct arena *a, const char *text);
+/* Return true if the change gives a stream upload: never. */
+bool catalog_stops_uploads(const struct shard_settings *was, const struct shard_settings *is);
+/* Warn about each of out->shards whose accepted payments the change affects, and fill out->affected. after has the
+ * model's shards and originators at the same indexes. */
+void catalog_warn_of_impact(const struct catalog_model *m, const struct cluster_settings *after,
+                            struct arena *a, struct catalog_plan *out);
+/* Check that the catch-all can copy its template once the configuration is after. SG_INVALID: why. */
+MUST_USE enum sg_err catalog_check_template(const struct catalog_model *m,
+                                            const struct cluster_settings *after, struct arena *a,
+                                            struct catalog_plan *out, char *why, size_t why_size);
+
 /* Something of a level above rows->level_max; program: the first that speaks it, when
  * known. SG_UNSUPPORTED with kv_damage(). */
 enum sg_err catalog_newer(const struct rows *rows, uint32_t level, struct span program);

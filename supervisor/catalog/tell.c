@@ -33,7 +33,8 @@ static bool are_same_names(const struct span *a, size_t a_count, const struct sp
 /* Payments that were taken are refused from then on, or stay behind. */
 static bool stops(const struct shard_settings *was, const struct shard_settings *is)
 {
-    bool leaves = (is->retired && !was->retired) || is->max_file_cents.n < was->max_file_cents.n;
+    bool leaves = (is->retired && !was->retired) || is->max_file_cents.n < was->max_file_cents.n ||
+                  catalog_stops_uploads(was, is);
     for (size_t i = 0; i < was->originators_count; i++) {
         leaves = leaves || !has_name(is->originators, is->originators_count, was->originators[i]);
     }
@@ -61,7 +62,8 @@ static bool moves_money(const struct shard_settings *was, const struct shard_set
            !are_same_names(was->hold, was->hold_count, is->hold, is->hold_count) ||
            was->hold_when_count != is->hold_when_count || was->exposure_count != is->exposure_count ||
            !span_eq(was->screening.way.url, is->screening.way.url) || was->balanced != is->balanced ||
-           was->test != is->test || (was->retired && !is->retired) || !are_same_streams(was, is);
+           was->test != is->test || catalog_stops_uploads(is, was) || (was->retired && !is->retired) ||
+           !are_same_streams(was, is);
 }
 
 struct defaults_settings catalog_defaults(const struct cluster_settings *c)

@@ -329,6 +329,7 @@ enum cli_exit cli_carry_out(struct cli *c, const struct request *r,
     if (only_plan && look != NULL) {
         look(c, impl, plan);
     }
+    cli_count_pending(c, plan);
     if (text) {
         cli_show_plan(c, plan, only_plan);
     }

@@ -159,6 +159,8 @@ void cli_warn(const struct cli *c, const json_t *warnings);
  * or said why (carry_out.c). */
 enum cli_exit cli_carry_out(struct cli *c, const struct request *r,
                             void (*look)(struct cli *c, void *impl, json_t *plan), void *impl);
+/* Add a warning to the plan for each shard that it stops or affects, with that shard's pending count and dollars. */
+void cli_count_pending(struct cli *c, json_t *plan);
 /* A text of lines, each made printable by itself; appended. */
 void cli_clean_lines(struct span text, struct bytes *out);
 /* Let the cluster go on for a moment before it is asked again. false: nobody reads

@@ -83,46 +83,12 @@ static void try_directories(struct cli *c, struct cluster_settings *wanted, cons
     json_decref(list);
 }
 
-/* --- Payments that wait ------------------------------------------------------------------------------ */
-
-/* Of routing numbers that would refuse payments or leave some behind: how many wait there now. */
-static void count_pending(struct cli *c, const json_t *plan, json_t *warnings)
-{
-    size_t told = 0;
-    size_t i;
-    json_t *object;
-
-    json_array_foreach(json_object_get(plan, "objects"), i, object)
-    {
-        struct request r = {.kind = REQUEST_SHARDS_SHOW};
-        const char *risk = json_string_value(json_array_get(json_object_get(plan, "risks"), i));
-        const char *name = name_if(object, CATALOG_SHARD);
-        struct reply reply;
-        if (name == NULL || risk == NULL || strcmp(risk, "stops") != 0 || told == PENDING_TOLD_MAX ||
-            aba_parse(span_str(name), &r.routing_number, NULL) != SG_OK) {
-            continue;
-        }
-        json_t *shard = cli_ask(c, &r, &reply) == SG_OK ? cli_document(c, &reply) : NULL;
-        json_int_t count = json_integer_value(json_object_get(json_object_get(shard, "pending"), "entries"));
-        told++;
-        if (count > 0) {
-            json_t *warning =
-                json_sprintf("shard %s: %" JSON_INTEGER_FORMAT " payments wait there now: 'shardgate "
-                             "windows close %s' sends them before",
-                             name, count, name);
-            CHECK(json_array_append_new(warnings, warning) == 0);
-        }
-        json_decref(shard);
-    }
-}
-
 /* What only the cluster as it is can tell of a plan. */
 static void look(struct cli *c, void *impl, json_t *plan)
 {
     json_t *warnings = json_object_get(plan, "warnings");
     if (json_is_array(warnings)) { /* Else it is of a node of an earlier version. */
         try_directories(c, impl, plan, warnings);
-        count_pending(c, plan, warnings);
     }
 }
 
@@ -168,7 +134,7 @@ static enum cli_exit check_at_cluster(struct cli *c, const struct request *r, co
     if (status != CLI_DONE) {
         return status;
     }
-    count_pending(c, plan, json_object_get(plan, "warnings"));
+    cli_count_pending(c, plan);
     size_t count = json_array_size(json_object_get(plan, "changes"));
     if (c->args.output != OUTPUT_TEXT) {
         cli_show(c, plan);

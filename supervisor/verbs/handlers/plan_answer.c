@@ -146,6 +146,10 @@ json_t *plan_json(const struct call *c, bool applied, uint64_t version)
         view_add(o, "differences", plan_differences(plan));
         view_add(o, "objects", objects_json(plan));
     }
+    if (plan->affected_count > 0) {
+        const struct catalog_plan affected = {.shards = plan->affected, .shards_count = plan->affected_count};
+        view_add(o, "affected_shards", shards_json(&affected));
+    }
     if (plan->risks != NULL) {
         view_add(o, "risks", risks_json(plan));
     }

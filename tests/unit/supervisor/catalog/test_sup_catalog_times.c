@@ -138,12 +138,73 @@ static void the_directory_reaches_the_shards(void **state)
     catalog_rig_free(r);
 }
 
+static struct catalog_rig *configured(void)
+{
+    struct catalog_rig *r = catalog_rig_new(3);
+    struct catalog_plan plan;
+    raise_level(r);
+    assert_int_equal(catalog_rig_plan(r, BANK ORIGINATOR("") PLAIN SHARD(""), &plan), SG_OK);
+    assert_int_equal(catalog_rig_apply(r, r->model->version, plan.changes, plan.changes_count), SG_OK);
+    return r;
+}
+
+static void changes_that_affect_accepted_payments_warn(void **state)
+{
+    static const struct {
+        const char *yaml, *part;
+        enum catalog_risk risk;
+    } rows[] = {
+        {SHARD(", hold: [acme]"), "acme is put on hold", CATALOG_RISK_MONEY},
+        {ORIGINATOR(", sides: credit"), "acme is limited", CATALOG_RISK_MONEY},
+        {"originators:\n  acme: {company_name: ACME, company_id: \"2\"}\n", "new company_id",
+         CATALOG_RISK_MONEY},
+        {SHARD(", streams: {all: {upload: never}}"), "never be sent", CATALOG_RISK_STOPS},
+        {"calendars:\n  fed: {extra: [2026-11-27]}\n", "closes 2026-11-27", CATALOG_RISK_TIMES},
+        {"shards:\n  \"231380104\": {endpoint: bank, destination_name: B, origin: \"121042882\", "
+         "origin_name: A, "
+         "originators: [acme], windows: {zone: UTC, calendar: fed}}\n",
+         "window ND is removed", CATALOG_RISK_TIMES},
+    };
+    struct catalog_rig *r = configured();
+    struct catalog_plan plan;
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (catalog_rig_plan(r, rows[i].yaml, &plan) != SG_OK) {
+            fail_msg("%zu: %s", i, r->why);
+        }
+        assert_int_equal(plan.warnings_count, 1);
+        assert_non_null(strstr(arena_cstr(&r->arena, plan.warnings[0]), rows[i].part));
+        assert_int_equal(plan.affected_count, 1);
+        assert_int_equal(plan.risks[0], rows[i].risk);
+    }
+    assert_int_equal(catalog_rig_plan(r, SHARD(", max_ahead: 30d"), &plan), SG_OK);
+    assert_int_equal(plan.warnings_count, 0);
+    catalog_rig_free(r);
+}
+
+#define CATCH_ALL "defaults: {unknown_routing_number: create, template: \"231380104\"}\n"
+
+static void a_template_that_cannot_be_copied_is_refused(void **state)
+{
+    struct catalog_rig *r = configured();
+    struct catalog_plan plan;
+    (void)state;
+    assert_int_equal(catalog_rig_plan(r, CATCH_ALL, &plan), SG_OK);
+    assert_int_equal(catalog_rig_plan(r, SHARD(", file_name: \"P{date}{modifier}.ach\""), &plan), SG_OK);
+    assert_int_equal(catalog_rig_plan(r, SHARD(", file_name: \"P{date}{modifier}.ach\"") CATCH_ALL, &plan),
+                     SG_INVALID);
+    assert_non_null(strstr(r->why, "cannot copy shard 231380104"));
+    catalog_rig_free(r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_key_has_its_level),
         cmocka_unit_test(a_window_that_no_shard_has_is_told),
         cmocka_unit_test(new_templates_are_judged),
+        cmocka_unit_test(changes_that_affect_accepted_payments_warn),
+        cmocka_unit_test(a_template_that_cannot_be_copied_is_refused),
         cmocka_unit_test(totals_are_not_called_as_files_are),
         cmocka_unit_test(the_directory_reaches_the_shards),
     };

@@ -71,7 +71,8 @@ static void a_dry_run_sorts_by_danger(void **state)
         "\"risks\":[\"adds\",\"money\",\"stops\"],\"differences\":[[],[\"- drop_dir: a\"],[\"+ retired: "
         "true\"]],"
         "\"warnings\":[\"mind the gap\"],\"shards\":[],\"unnamed\":{\"count\":7,\"first\":[\"endpoint b\"]}}";
-    f->json[REQUEST_SHARDS_SHOW] = "{\"pending\":{\"entries\":420}}";
+    f->json[REQUEST_SHARDS_SHOW] =
+        "{\"pending\":{\"entries\":420,\"debit_cents\":0,\"credit_cents\":125000}}";
     cli_run_input(f, GOOD);
     assert_int_equal(cli_run(f, (const char *const[]){"apply", "-f", f->path, "--dry-run", NULL}), CLI_DONE);
     const char *stops = strstr(f->output, "~ shard 231380104\n    + retired: true\n");
@@ -79,7 +80,8 @@ static void a_dry_run_sorts_by_danger(void **state)
     const char *adds = strstr(f->output, "new:\n+ calendar fed\n");
     assert_true(stops != NULL && money != NULL && adds != NULL && stops < money && money < adds);
     assert_has(f->errors, "warning: mind the gap");
-    assert_has(f->errors, "warning: shard 231380104: 420 payments wait there now");
+    assert_has(f->errors,
+               "warning: shard 231380104: 420 payments wait there now (debits $0.00, credits $1,250.00)");
     assert_has(f->errors, "warning: not in the file, and left as it is: endpoint b and more");
     /* Somebody else asks for it: the same in one list, as ever. */
     assert_int_equal(cli_run(f, (const char *const[]){"apply", "-f", f->path, "--allow", "fire", NULL}),

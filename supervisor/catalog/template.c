@@ -1,0 +1,84 @@
+/* Check that the catch-all's template shard can be copied. Pure. */
+#include <stdio.h>
+
+#include "supervisor/catalog/rows.h"
+
+/* Return true if the plan changes the catch-all, or anything that its template uses. */
+static bool is_changed(const struct catalog_model *m, const struct cluster_settings *after,
+                       const struct catalog_plan *plan)
+{
+    for (size_t i = 0; i < plan->shards_count; i++) {
+        if (plan->shards[i].n == after->template.n) {
+            return true;
+        }
+    }
+    return after->template.n != m->cluster.template.n ||
+           after->unknown_routing_number != m->cluster.unknown_routing_number;
+}
+
+static const struct shard_settings *find_shard(const struct cluster_settings *c, struct aba routing_number)
+{
+    for (size_t i = 0; i < c->shards_count; i++) {
+        if (c->shards[i].routing_number.n == routing_number.n) {
+            return &c->shards[i];
+        }
+    }
+    return NULL;
+}
+
+/* Check the configuration with one copy of the template added, under a routing number that no shard has. */
+static enum sg_err check_copy(const struct catalog_model *m, const struct cluster_settings *after,
+                              const struct shard_settings *template, struct arena *a, char *why,
+                              size_t why_size)
+{
+    struct cluster_settings with = *after;
+    struct aba unused;
+    uint32_t prefix = 32999999;
+    do {
+        unused.n = prefix * 10 + aba_check_digit(prefix);
+        prefix--;
+    } while (find_shard(after, unused) != NULL);
+    with.shards = arena_array(a, after->shards_count + 1, sizeof *with.shards);
+    memcpy(with.shards, after->shards, after->shards_count * sizeof *with.shards);
+    struct shard_settings *copy = &with.shards[with.shards_count++];
+    *copy = catalog_shard_like(template, unused);
+    copy->replicas_count = template->replicas_count;
+    return catalog_check(m->level.level, &with, m->nodes, m->nodes_count, why, why_size);
+}
+
+enum sg_err catalog_check_template(const struct catalog_model *m, const struct cluster_settings *after,
+                                   struct arena *a, struct catalog_plan *out, char *why, size_t why_size)
+{
+    const struct shard_settings *template = find_shard(after, after->template);
+    char aba[ABA_TEXT_SIZE];
+    char cause[400];
+    if (after->unknown_routing_number <= UNKNOWN_REFUSE || template == NULL || !is_changed(m, after, out)) {
+        return SG_OK;
+    }
+    (void)aba_text(after->template, aba);
+    if (template->retired) {
+        catalog_warn(out, a,
+                     arena_printf(a,
+                                  "template %s is retired, so payments for unknown routing numbers are "
+                                  "refused: name another template",
+                                  aba));
+        return SG_OK;
+    }
+    if (check_copy(m, after, template, a, cause, sizeof cause) != SG_OK) {
+        (void)snprintf(
+            why, why_size,
+            "defaults: template: cannot copy shard %s for unknown routing numbers. Change it, name another "
+            "template, or set unknown_routing_number: refuse. A trial copy failed with: %s",
+            aba, cause);
+        return SG_INVALID;
+    }
+    if (template->inbound_count > 0) {
+        catalog_warn(
+            out, a,
+            arena_printf(a,
+                         "shards created from template %s do not get its inbound, so their returns become "
+                         "its exceptions: give each created shard an inbound directory of its own",
+                         aba));
+    }
+    return SG_OK;
+}
