@@ -178,11 +178,14 @@ struct owed {
     uint64_t file;
     struct span name;      /* Of the file; else empty. */
     enum file_state state; /* Of the file; else 0. */
+    struct cents amount;   /* The file's debits plus its credits; else 0. */
 };
 MUST_USE enum sg_err state_owed(struct rows *r, struct arena *a, struct owed **out, size_t *count);
 #define OWED_TEXT_SIZE 256
 /* For people, of one that is late. Returns out. */
 char *owed_text(const struct owed *o, char out[OWED_TEXT_SIZE]);
+/* Return the text that follows owed_text() in status, in out: the file's dollars and the command to run. */
+char *owed_advice(const struct owed *o, char out[OWED_TEXT_SIZE]);
 /* The reasons of a file that was sealed on hold with its window: by the shard's policy, by a person. */
 #define FILE_HELD_WITH_WINDOW "its window was missed and is on hold"
 #define FILE_HELD_BY_PERSON "its window is on hold"

@@ -12,7 +12,8 @@ static struct owed owed_of(const struct rows *r, const struct file_row *f, int64
                          .is_unconfirmed = f->state == FILE_UPLOADED,
                          .file = f->seal.file,
                          .name = f->seal.name,
-                         .state = f->state};
+                         .state = f->state,
+                         .amount = {f->seal.totals.debit.n + f->seal.totals.credit.n}};
 }
 
 static enum sg_err owed_files(struct rows *r, const struct file_row *files, size_t files_count,
@@ -85,5 +86,41 @@ char *owed_text(const struct owed *o, char out[OWED_TEXT_SIZE])
                    "%swindow %s/%s is overdue (upload_late): it should be at the bank by %s and is %s", what,
                    day_text(o->window.day, day), o->window.name, time_text(o->by_ms, time),
                    o->file == 0 ? "not all in files yet" : file_state_name(o->state));
+    return out;
+}
+
+/* Write "2,002,510.28" at the end of text, and return where it begins. */
+static const char *grouped_dollars(struct cents amount, char text[32])
+{
+    char *p = text + 31;
+    *p = '\0';
+    for (int64_t n = amount.n, digits = 0; n > 0 || digits < 3; n /= 10, digits++) {
+        if (digits % 3 == 2) {
+            *--p = digits == 2 ? '.' : ',';
+        }
+        *--p = (char)('0' + n % 10);
+    }
+    return p;
+}
+
+char *owed_advice(const struct owed *o, char out[OWED_TEXT_SIZE])
+{
+    char aba[ABA_TEXT_SIZE];
+    char text[32];
+    const char *dollars = grouped_dollars(o->amount, text);
+    (void)aba_text(o->shard, aba);
+    if (o->file == 0) {
+        (void)snprintf(out, OWED_TEXT_SIZE, ". Run: shardgate events %s", aba);
+    } else if (o->is_unconfirmed) {
+        (void)snprintf(out, OWED_TEXT_SIZE, " ($%s)", dollars);
+    } else if (o->state == FILE_HOLD) {
+        (void)snprintf(out, OWED_TEXT_SIZE, " ($%s). Run: shardgate files show %" PRIu64 " --shard %s",
+                       dollars, o->file, aba);
+    } else {
+        (void)snprintf(out, OWED_TEXT_SIZE,
+                       " ($%s). If the bank's server is down, run: shardgate files take %" PRIu64
+                       " --shard %s --out FILE --reason TEXT",
+                       dollars, o->file, aba);
+    }
     return out;
 }

@@ -167,6 +167,15 @@ void ui_show_file(struct bytes *out, const char *routing_number, const json_t *f
     const json_t *holds[] = {file};
     const struct ui_shard s = {.routing_number = routing_number, .holds = holds, .holds_count = 1};
     long long id = ui_number(file, "id");
+    bool is_late = json_is_true(json_object_get(file, "overdue"));
+    const char *waits = json_string_value(json_object_get(file, "waits"));
+    if (is_late || waits != NULL) {
+        html_put(out, "<section><h2>%s</h2>\n<p>", is_late ? "This file is late" : "This file is waiting");
+        if (is_late) {
+            ui_state(out, "late");
+        }
+        html_put(out, " %s</p></section>\n", waits != NULL ? waits : "Its deadline has passed.");
+    }
     show_facts(out, file);
     if (strcmp(ui_text(file, "state"), "hold") == 0) {
         ui_show_holds(out, &s, 1);

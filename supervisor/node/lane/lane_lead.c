@@ -227,8 +227,8 @@ static void slot_to_who_reaches(struct lane_slot *s, uint64_t now)
     if (heir == 0 || status.group.transferee != 0 || was_given) {
         return;
     }
-    (void)snprintf(text, sizeof text, "%s can't reach endpoint %s and %s can: %s leads from now on",
-                   l->self->name, s->reach.endpoint, name_of(l, heir), name_of(l, heir));
+    (void)snprintf(text, sizeof text, "%s can't reach endpoint %s: %s leads from now on, and will try it",
+                   l->self->name, s->reach.endpoint, name_of(l, heir));
     shard_alert(s->shard, text);
     enum sg_err err = group_transfer(shard_group(s->shard), heir);
     s->led_since_ms = now; /* Wait again before the next try. */

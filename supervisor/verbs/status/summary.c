@@ -104,11 +104,12 @@ static enum sg_err fill_overdue(struct shard_summary *out, struct rows *rows, st
 
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         char text[OWED_TEXT_SIZE];
+        char advice[OWED_TEXT_SIZE];
         if (owed[i].by_ms <= now_ms) {
             out->late_since_ms = out->late_since_ms == 0 || owed[i].by_ms < out->late_since_ms
                                      ? owed[i].by_ms
                                      : out->late_since_ms;
-            trouble(out, "overdue", "%s", owed_text(&owed[i], text));
+            trouble(out, "overdue", "%s%s", owed_text(&owed[i], text), owed_advice(&owed[i], advice));
         }
     }
     return err;

@@ -82,7 +82,8 @@ static void put_day(struct json_out *row, const struct shard_summary *s)
     json_out_number(row, "person_holds", s->person_holds_count);
 }
 
-static void put_shard(struct json_out *row, const struct shard_summary *s, const struct founder *leader)
+static void put_shard(struct json_out *row, const struct shard_summary *s, const struct founder *leader,
+                      bool with_trouble)
 {
     char aba[ABA_TEXT_SIZE];
     const char *state = s->is_rebuilding    ? "rebuilding"
@@ -103,7 +104,8 @@ static void put_shard(struct json_out *row, const struct shard_summary *s, const
     json_out_number(row, "pending_credit_cents", (uint64_t)s->pending_credit.n);
     json_out_number(row, "held_entries", s->held.count);
     json_out_text(row, "state", span_str(state));
-    json_out_text(row, "why", span_str(s->why));
+    bool is_troubled = with_trouble && s->why[0] == '\0' && s->trouble_count > 0;
+    json_out_text(row, "why", span_str(is_troubled ? s->trouble[0].text : s->why));
     put_time(row, "next_close", s->next_close_ms);
 }
 
@@ -142,7 +144,7 @@ static void shards_done(struct call *c, const struct summary *s)
         }
         next = one->group;
         bytes_printf(&text, "%s{", shown++ > 0 ? "," : "");
-        put_shard(&all, one, leader);
+        put_shard(&all, one, leader, unhealthy);
         if (with_day) {
             put_day(&all, one);
         }

@@ -78,6 +78,41 @@ static json_t *sent_bytes(const struct shard_status *live, const json_t *file)
     return json_null();
 }
 
+/* Return why the file is not at the bank yet: replicas that disagree, or the last error of its upload. */
+static json_t *file_waits(const struct view *v, const struct shard_status *live, const json_t *file)
+{
+    json_t *waits = view_waits(v, live);
+    uint64_t id = (uint64_t)json_integer_value(json_object_get(file, "id"));
+    const char *state = json_string_value(json_object_get(file, "state"));
+    const char *stream = json_string_value(json_object_get(file, "stream"));
+    bool is_due = state != NULL && (span_is(span_str(state), file_state_name(FILE_SEALED)) ||
+                                    span_is(span_str(state), file_state_name(FILE_CLAIMED)) ||
+                                    span_is(span_str(state), file_state_name(FILE_STAGED)));
+    const struct shard_upload_status *cause = NULL;
+    for (size_t i = 0; is_due && live != NULL && i < live->uploads_count; i++) {
+        const struct shard_upload_status *u = &live->uploads[i];
+        /* A failing probe or an earlier file holds up the files behind it. */
+        bool is_ahead = u->file < id &&
+                        (u->stream[0] == '\0' || (stream != NULL && span_is(span_str(stream), u->stream)));
+        if (u->tries > 0 && (u->file == id || (cause == NULL && is_ahead))) {
+            cause = u;
+        }
+    }
+    if (!json_is_null(waits) || cause == NULL) {
+        return waits;
+    }
+    struct bytes text = BYTES_NONE;
+    if (cause->file == 0) {
+        bytes_printf(&text, "the endpoint's probe fails: %s", cause->last_error);
+    } else {
+        bytes_printf(&text, "the upload of file %llu fails at step %s: %s", (unsigned long long)cause->file,
+                     cause->step, cause->last_error);
+    }
+    waits = view_text(span_bytes(&text));
+    bytes_release(&text);
+    return waits;
+}
+
 static bool view_of_file(struct view *v, const struct view_args *a, struct view_answer *out)
 {
     if (a->members) {
@@ -85,7 +120,7 @@ static bool view_of_file(struct view *v, const struct view_args *a, struct view_
     }
     json_t *o = view_file(v, a->file);
     if (o != NULL) {
-        view_add(o, "waits", view_waits(v, a->live));
+        view_add(o, "waits", file_waits(v, a->live, o));
         view_add(o, "sent_bytes", sent_bytes(a->live, o));
     }
     return answered(out, o);

@@ -31,7 +31,9 @@ static void leadership_goes_to_who_reaches_the_bank(void **state)
     assert_int_equal(node_world_leader(w, ABA_A, 1), leader); /* It may come back. */
     node_world_advance(w, 10000);
     assert_int_equal(node_world_leader(w, ABA_A, 1), other);
-    (void)snprintf(text, sizeof text, "n%zu can't reach endpoint bank and n%zu can", leader + 1, other + 1);
+    (void)snprintf(text, sizeof text,
+                   "n%zu can't reach endpoint bank: n%zu leads from now on, and will try it", leader + 1,
+                   other + 1);
     assert_true(is_told(w, other, text));
 
     /* A file goes out, which the first leader could not have sent. */

@@ -77,9 +77,20 @@ static void tells_what_is_overdue(void **state)
     view_rig_close(&s);
 }
 
+static void advice_has_dollars_and_a_command(void **state)
+{
+    const struct owed late = {.shard = {231380104}, .file = 2, .state = FILE_SEALED, .amount = {200251028}};
+    char text[OWED_TEXT_SIZE];
+    (void)state;
+    assert_string_equal(owed_advice(&late, text),
+                        " ($2,002,510.28). If the bank's server is down, run: shardgate files take 2 --shard "
+                        "231380104 --out FILE --reason TEXT");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(advice_has_dollars_and_a_command),
         cmocka_unit_test(tells_what_is_overdue),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
