@@ -293,7 +293,8 @@ void check_entry_end(struct ach_check *c, uint8_t next)
     if (c->service_class == 200 && !c->is_entry_cut && !is_offset(c, next)) {
         receiver_look(c, c->entry_line, e);
     }
-    if (!c->is_entry_cut && !c->has_reason && !c->has_forward && is_inbound_entry(e) && !IS(c->header, BH_SEC, "DNE")) {
+    if (!c->is_entry_cut && !c->has_reason && !c->has_forward && is_inbound_entry(e) &&
+        !IS(c->header, BH_SEC, "DNE")) {
         check_tell_at(
             c, c->entry_line, ACH_RULE_CODE, COLUMN(ED_CODE),
             "this transaction code is for a return or NOC, but no addenda record of type 99 or 98 follows");

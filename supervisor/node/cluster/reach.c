@@ -31,7 +31,9 @@ void reach_note(struct node *n, size_t endpoint, const struct bank_report *repor
     /* One request that fails is none: the next one may be answered. */
     bool is_lost = is_known && !report->is_reachable &&
                    loop_wall_ms(n->lanes[0].loop) - report->reachable_ms >= ENDPOINT_GIVE_AWAY_AFTER_MS;
-    put(r->can, endpoint, is_known && report->is_reachable);
+    put(r->probed, endpoint, has(r->probed, endpoint) && reach_is_missed(n, endpoint));
+    put(r->can, endpoint,
+        is_known && report->is_reachable && report->found != BANK_CLASS_NONE && has(r->probed, endpoint));
     put(r->cannot, endpoint, is_lost);
 }
 
@@ -44,6 +46,16 @@ bool reach_is_missed(const struct node *n, size_t endpoint)
         }
     }
     return false;
+}
+
+bool reach_needs_probe(const struct node *n, size_t endpoint)
+{
+    return reach_is_missed(n, endpoint) && !has(n->reach[n->self->id - 1].probed, endpoint);
+}
+
+void reach_note_probe(struct node *n, size_t endpoint)
+{
+    put(own(n)->probed, endpoint, true);
 }
 
 /* Without the zeros at its end: mostly there is nothing to say. */

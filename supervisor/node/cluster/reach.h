@@ -19,12 +19,18 @@ struct node;
 struct reach {
     uint64_t version; /* Of the catalog; 0: it says nothing. */
     uint8_t can[REACH_SIZE], cannot[REACH_SIZE];
+    uint8_t probed[REACH_SIZE]; /* This node only: it has probed the endpoint since another node lost it. */
 };
 
 /* What this node knows of an endpoint by its own requests; report NULL: nothing. */
 void reach_note(struct node *n, size_t endpoint, const struct bank_report *report);
 /* Does a member miss this endpoint, so that it matters whether we reach it? */
 bool reach_is_missed(const struct node *n, size_t endpoint);
+/* Return true if another node has lost this endpoint and this node has not probed it since. Until it has, this node
+ * does not claim to reach it: its last success may predate the outage. */
+bool reach_needs_probe(const struct node *n, size_t endpoint);
+/* Record that a probe sent for that reason has ended. */
+void reach_note_probe(struct node *n, size_t endpoint);
 /* Fills in what the heartbeat says of it; the spans point into n. */
 void reach_tell(struct node *n, struct message_node_status *status);
 void reach_hear(struct node *n, uint64_t from, const struct message_node_status *status);

@@ -27,6 +27,14 @@ static void probed(struct bank_request *r)
     }
     *at = p->next;
     n->rehearsals_count--;
+    if (r->is_anew && n->state == NODE_RUNNING) {
+        const struct cluster_settings *all = &n->model->cluster;
+        size_t i =
+            catalog_find(all->endpoints, all->endpoints_count, sizeof *all->endpoints, p->endpoint.name);
+        if (i < all->endpoints_count) {
+            reach_note_probe(n, i);
+        }
+    }
     if (r->answer != BANK_OK && n->state == NODE_RUNNING) {
         struct log_scope scope = node_scope(n);
         char name[NAME_SIZE_MAX + 1];
@@ -46,7 +54,7 @@ static bool is_under_way(const struct node *n, struct span endpoint)
     return p != NULL;
 }
 
-static void probe(struct node *n, const struct endpoint_settings *e)
+static void probe(struct node *n, const struct endpoint_settings *e, bool is_anew)
 {
     struct rehearsal_probe *p = mem_zalloc(1, sizeof *p);
     struct bytes encoded = BYTES_NONE;
@@ -57,8 +65,11 @@ static void probe(struct node *n, const struct endpoint_settings *e)
     enum sg_err err = endpoint_settings_decode(span_bytes(&encoded), &p->arena, &p->endpoint);
     CHECK(err == SG_OK); /* It came out of the catalog. */
     bytes_release(&encoded);
-    p->request = (struct bank_request){
-        .op = BANK_PROBE, .endpoint = &p->endpoint, .place = BANK_STAGING, .done = probed};
+    p->request = (struct bank_request){.op = BANK_PROBE,
+                                       .endpoint = &p->endpoint,
+                                       .place = BANK_STAGING,
+                                       .is_anew = is_anew,
+                                       .done = probed};
     (void)snprintf(p->request.name, sizeof p->request.name, "%s-%s-%llu.probe", n->cluster, n->self->name,
                    (unsigned long long)loop_random(n->lanes[0].loop));
     p->next = n->rehearsals;
@@ -122,9 +133,10 @@ static void look_at(struct node *n, const struct catalog_shard *s, size_t at)
     struct bank_report report;
     const struct bank_report *r = bank_report(n->options.lanes[0].bank, e, &report) ? &report : NULL;
     reach_note(n, at, r);
+    bool is_anew = reach_needs_probe(n, at);
     if (n->rehearsals_count < REHEARSALS_MAX && !is_under_way(n, e->name) &&
-        is_wanted(n, s, r, reach_is_missed(n, at))) {
-        probe(n, e);
+        (is_anew || is_wanted(n, s, r, reach_is_missed(n, at)))) {
+        probe(n, e, is_anew);
     }
 }
 

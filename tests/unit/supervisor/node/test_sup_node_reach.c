@@ -63,10 +63,33 @@ static void leadership_goes_to_who_reaches_the_bank(void **state)
     node_world_free(w);
 }
 
+static void an_outage_at_the_bank_is_reported(void **state)
+{
+    (void)state;
+    struct node_world *w = node_check_serving(2);
+    size_t leader = node_world_leader(w, ABA_A, 1);
+    for (size_t i = 0; i < 3; i++) {
+        node_world_lose_bank(w, i, true);
+    }
+    node_check_ok(node_check_submit(w, leader, "a", ABA_A));
+    node_check_ok(node_world_verb(w, leader, REQUEST_WINDOWS_CLOSE, ABA_A, NULL));
+    node_world_advance(w, 2 * MINUTE_MS);
+    assert_false(is_told(w, leader, "leads from now on"));
+    const struct reply *r =
+        node_world_verb(w, leader, REQUEST_FILES_SHOW, ABA_A, (const char *const[]){"file", "1", NULL});
+    node_check_ok(r);
+    assert_true(node_check_has(r->json, "\"waits\":\"the "));
+    r = node_world_verb(w, leader, REQUEST_SHARDS_LIST, 0, (const char *const[]){"unhealthy", "true", NULL});
+    node_check_ok(r);
+    assert_true(node_check_has(r->json, " failed "));
+    node_world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(leadership_goes_to_who_reaches_the_bank),
+        cmocka_unit_test(an_outage_at_the_bank_is_reported),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
