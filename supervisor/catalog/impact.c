@@ -1,8 +1,6 @@
 /* Warnings about changes that affect payments a shard has already accepted. Pure. */
 #include "supervisor/catalog/rows.h"
 
-#include "shard/ach/rules/stream.h"
-
 /* One shard, before and after the change. */
 struct impact {
     const struct cluster_settings *before, *after;
@@ -146,17 +144,6 @@ static void compare_calendars(struct impact *x)
     if (is.federal_reserve && !was.federal_reserve) {
         add(x, "the calendar now closes on Federal Reserve holidays, so accepted payments may leave later");
     }
-}
-
-bool catalog_stops_uploads(const struct shard_settings *was, const struct shard_settings *is)
-{
-    for (size_t i = 0; i < is->streams_count; i++) {
-        const struct stream_settings *before = stream_find(was, is->streams[i].name);
-        if (is->streams[i].stays && (before == NULL || !before->stays)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void catalog_warn(struct catalog_plan *out, struct arena *a, const char *text)

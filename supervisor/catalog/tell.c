@@ -30,6 +30,17 @@ static bool are_same_names(const struct span *a, size_t a_count, const struct sp
     return is_same;
 }
 
+bool catalog_stops_uploads(const struct shard_settings *was, const struct shard_settings *is)
+{
+    for (size_t i = 0; i < is->streams_count; i++) {
+        const struct stream_settings *before = stream_find(was, is->streams[i].name);
+        if (is->streams[i].stays && (before == NULL || !before->stays)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Payments that were taken are refused from then on, or stay behind. */
 static bool stops(const struct shard_settings *was, const struct shard_settings *is)
 {

@@ -1,7 +1,26 @@
-/* Check that the catch-all's template shard can be copied. Pure. */
+/* Copy a shard's settings, and check that the catch-all's template can be copied. Pure. */
 #include <stdio.h>
 
 #include "supervisor/catalog/rows.h"
+
+struct shard_settings catalog_shard_like(const struct shard_settings *other, struct aba routing_number)
+{
+    struct shard_settings s = *other;
+    s.routing_number = routing_number;
+    s.odfi = SPAN_NONE; /* By its own number: two that share one would give the same trace numbers. */
+    s.retired = false;
+    s.test = false;
+    s.made_for = 0;
+    s.inbound_count = 0; /* The bank's files are about the payments of one, and may be taken away by it. */
+    s.replicas_count = 0;
+    s.preferred = SPAN_NONE;
+    s.preferred_else = SPAN_NONE;
+    s.founded = 0;
+    s.moved = 0;
+    s.floor = 0;
+    s.line = 0;
+    return s;
+}
 
 /* Return true if the plan changes the catch-all, or anything that its template uses. */
 static bool is_changed(const struct catalog_model *m, const struct cluster_settings *after,

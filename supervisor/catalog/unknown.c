@@ -5,25 +5,6 @@
  * where payments wait. */
 #include "supervisor/catalog/rows.h"
 
-struct shard_settings catalog_shard_like(const struct shard_settings *other, struct aba routing_number)
-{
-    struct shard_settings s = *other;
-    s.routing_number = routing_number;
-    s.odfi = SPAN_NONE; /* By its own number: two that share one would give the same trace numbers. */
-    s.retired = false;
-    s.test = false;
-    s.made_for = 0;
-    s.inbound_count = 0; /* The bank's files are about the payments of one, and may be taken away by it. */
-    s.replicas_count = 0;
-    s.preferred = SPAN_NONE;
-    s.preferred_else = SPAN_NONE;
-    s.founded = 0;
-    s.moved = 0;
-    s.floor = 0;
-    s.line = 0;
-    return s;
-}
-
 size_t catalog_unconfigured(const struct catalog_model *m)
 {
     size_t count = 0;
