@@ -76,7 +76,7 @@ static enum sg_err file_take(struct matching *m, uint64_t number)
 /* What the operator would not have passed on, had it looked at the day. */
 static bool is_late(const struct matching *m, const struct command_item *i, const struct transfer_row *row)
 {
-    const struct ach_reason *reason = ach_reason_of(i->reason);
+    const struct ach_reason *reason = ach_reason_at(i->reason, m->a->command->level);
     const struct calendar_settings *calendar = &m->settings.calendar;
     struct day uploaded = {(int32_t)(m->file.uploaded_ms / DAY_MS)};
     struct day settled = calendar_roll(calendar, row->effective.n > uploaded.n ? row->effective : uploaded);
@@ -153,7 +153,7 @@ static enum sg_err returned(struct matching *m, const struct command_item *i, ui
     }
     m->has_changed = true;
     const struct event_field fields[] = {event_span("code", i->reason),
-                                         event_text("reason", ach_reason_text(i->reason)),
+                                         event_text("reason", ach_reason_text_at(i->reason, m->a->command->level)),
                                          event_text("side", side_name(t->side)),
                                          event_cents("amount", t->amount),
                                          event_text("settled", day_text(i->day, day)),
@@ -188,7 +188,7 @@ static enum sg_err changed(struct matching *m, const struct command_item *i, uin
                ? err
                : apply_event(a, EVENT_TRANSFER_CHANGED, t->id,
                              EVENT_FIELDS(event_span("code", i->reason),
-                                          event_text("reason", ach_reason_text(i->reason)),
+                                          event_text("reason", ach_reason_text_at(i->reason, m->a->command->level)),
                                           event_number("item", number), event_number("inbound", m->inbound),
                                           apply_traced(a, row)));
 }

@@ -37,6 +37,10 @@ const char *item_advice(const struct item_row *item)
     if (item->item.kind == ITEM_CHANGE && item->fault == ITEM_FAULT_UNREADABLE) {
         return "ask the bank or the receiver for the correct data, and use them in the next payment";
     }
+    if (span_is(item->item.reason, "R90") && (item->fault == ITEM_FAULT_LATE || item->fault == ITEM_FAULT_REVERSED ||
+                                              item->fault == ITEM_FAULT_AGAIN)) {
+        return "this is a sanctions return: take it to your compliance officer and the bank before you resolve it";
+    }
     bool can_be_accepted =
         item->item.kind == ITEM_RETURN || item->item.kind == ITEM_CHANGE || item->item.kind == ITEM_ENTRY;
     bool is_of_payment = item->fault != ITEM_FAULT_NONE && item->fault != ITEM_FAULT_UNREADABLE &&
