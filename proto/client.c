@@ -97,6 +97,7 @@ static const struct wire_field request_fields[] = {
      REQUEST_AT(transfers_count)},
     {FIELD_DRY_RUN, WIRE_MANY, REQUEST_AT(dry_run), 0, REQUEST_TRANSFERS_MAX, &transfer_message,
      REQUEST_AT(dry_run_count)},
+    {8, WIRE_BOOL, REQUEST_AT(is_limited), 0, 1},
 };
 static const struct wire_message request_message = {
     &shardgate__v1__request__descriptor, WIRE_TABLE(request_fields), .size = sizeof(struct request),
@@ -106,7 +107,11 @@ static const struct wire_message request_message = {
 void request_encode(const struct request *r, struct bytes *out)
 {
     CHECK_IMPLIES(r->transfers_count + r->dry_run_count > 0, r->kind == REQUEST_SUBMIT);
-    wire_encode(&request_message, r, out);
+    struct request marked = *r;
+    marked.is_limited = request_arg(r, "file").n > 0 &&
+                        (request_flag(r, "dry_run") ||
+                         request_arg(r, "originator").n + request_arg(r, "submitted_file").n > 0);
+    wire_encode(&request_message, &marked, out);
 }
 
 /* What to say to the one who sent it. */

@@ -79,11 +79,12 @@ static const struct wire_field cancel_fields[] = {
     {3, WIRE_BOOL, AT(cancel.ahead), 0, 1},
 };
 static const struct wire_field screen_fields[] = {
-    {1, WIRE_ENUM, AT(screen.verdict), SCREEN_HOLD, SCREEN_REFUSE},
+    {1, WIRE_ENUM, AT(screen.verdict), SCREEN_HOLD, SCREEN_PAID_ELSEWHERE},
     {2, WIRE_SPAN, AT(screen.id), 0, TEXT_MAX},
     {3, WIRE_SPAN, AT(screen.reason), 0, TEXT_MAX},
     {4, WIRE_BOOL, AT(screen.is_answer), 0, 1},
     {5, WIRE_I64, AT(screen.for_ms), 0, HOLD_MAX_MS},
+    {6, WIRE_BOOL, AT(screen.is_default), 0, 1},
 };
 static const struct wire_field hook_fields[] = {
     {1, WIRE_ENUM, AT(hook.step), HOOK_TAKEN, HOOK_STEPS - 1},
@@ -186,6 +187,28 @@ static const struct wire_field recorded_fields[] = {
     {4, WIRE_U64S, AT(answer.members), 0, REQUEUE_ENTRIES, .beside = AT(answer.members_count)},
     {5, WIRE_I64, AT(answer.total), 0, INT64_MAX},
 };
+static const struct wire_field bulk_fields[] = {
+    {1, WIRE_ENUM, AT(bulk.verdict), 0, SCREEN_PAID_ELSEWHERE},
+    {2, WIRE_SPAN, AT(bulk.reason), 0, TEXT_MAX},
+    {3, WIRE_SPAN, AT(bulk.originator), 0, NAME_SIZE_MAX},
+    {4, WIRE_SPAN, AT(bulk.submitted_file), 0, TRANSFER_ID_SIZE_MAX},
+    {5, WIRE_BOOL, AT(bulk.is_restored), 0, 1},
+    {6, WIRE_BOOL, AT(bulk.is_step), 0, 1},
+    {7, WIRE_U64, AT(bulk.after), 0, UINT64_MAX},
+    {8, WIRE_U64, AT(bulk.sum.count), 0, UINT64_MAX},
+    {9, WIRE_I64, AT(bulk.sum.debit), 0, INT64_MAX},
+    {10, WIRE_I64, AT(bulk.sum.credit), 0, INT64_MAX},
+};
+static const struct wire_field review_fields[] = {
+    {1, WIRE_ENUM, AT(review.step), REVIEW_REPORT, REVIEW_STEPS - 1},
+    {2, WIRE_ENUM, AT(review.kind), OPEN_NONE, OPEN_KINDS - 1},
+    {3, WIRE_U64, AT(review.number), 0, UINT64_MAX},
+    {4, WIRE_U64, AT(review.money.count), 0, UINT64_MAX},
+    {5, WIRE_I64, AT(review.money.debit), 0, INT64_MAX},
+    {6, WIRE_I64, AT(review.money.credit), 0, INT64_MAX},
+    {7, WIRE_SPAN, AT(review.reason), 0, TEXT_MAX},
+    {8, WIRE_DAY, AT(review.day), 0, WIRE_DAY_MAX},
+};
 #define MISFIT_AT(member) offsetof(struct command_misfit, member)
 static const struct wire_field misfit_fields[] = {
     {1, WIRE_U64, MISFIT_AT(seq), 1, UINT64_MAX},
@@ -269,6 +292,7 @@ static const struct wire_field file_fields[] = {
     {11, WIRE_SPAN, AT(file.data), 0, ENCRYPTED_PIECE_BYTES},
     {12, WIRE_U64, AT(file.settings_version), 0, UINT64_MAX},
     {18, WIRE_SPAN, AT(file.stream), 0, STREAM_NAME_SIZE_MAX},
+    {19, WIRE_BOOL, AT(file.undo), 0, 1},
 };
 
 static const struct wire_field propose_fields[] = {
@@ -336,6 +360,8 @@ static const struct wire_message returns_message = BODY_MESSAGE(returns, returns
 static const struct wire_message decide_message = BODY_MESSAGE(decide, decide_fields);
 static const struct wire_message requeue_message = BODY_MESSAGE(requeue, requeue_fields);
 static const struct wire_message recorded_message = BODY_MESSAGE(recorded_answer, recorded_fields);
+static const struct wire_message bulk_message = BODY_MESSAGE(bulk, bulk_fields);
+static const struct wire_message review_message = BODY_MESSAGE(review, review_fields);
 static const struct wire_message level_message = BODY_MESSAGE(level_change, level_fields);
 const struct wire_message seal_message = {
     &shardgate__v1__seal__descriptor,
@@ -378,6 +404,9 @@ static const struct wire_field command_fields[] = {
     BODY(42, &decide_message, 0, COMMAND_DECIDE, COMMAND_DECIDE),
     BODY(50, &requeue_message, 0, COMMAND_REQUEUE, COMMAND_REQUEUE),
     BODY(51, &recorded_message, 0, COMMAND_ANSWER, COMMAND_ANSWER),
+    BODY(52, &file_message, 0, COMMAND_TAKE, COMMAND_TAKE),
+    BODY(53, &bulk_message, 0, COMMAND_BULK, COMMAND_BULK),
+    BODY(54, &review_message, 0, COMMAND_REVIEW, COMMAND_REVIEW),
 };
 static const struct wire_message command_message = {
     &shardgate__v1__command__descriptor,
@@ -422,6 +451,10 @@ static struct command bounded(const struct command *c)
         out.requeue.reason = cut(c->requeue.reason, REASON_SIZE_MAX);
     } else if (c->kind == COMMAND_ANSWER) {
         out.answer.reason = cut(c->answer.reason, REASON_SIZE_MAX);
+    } else if (c->kind == COMMAND_BULK) {
+        out.bulk.reason = cut(c->bulk.reason, REASON_SIZE_MAX);
+    } else if (c->kind == COMMAND_REVIEW) {
+        out.review.reason = cut(c->review.reason, REASON_SIZE_MAX);
     } else if (c->kind == COMMAND_INBOUND) {
         out.inbound.reason = cut(c->inbound.reason, REASON_SIZE_MAX);
     } else if (c->kind == COMMAND_CLOSE) {
@@ -431,7 +464,7 @@ static struct command bounded(const struct command *c)
     } else if (c->kind == COMMAND_RELEASE) {
         out.release.reason = cut(c->release.reason, REASON_SIZE_MAX);
     } else if ((c->kind >= COMMAND_CLAIM && c->kind <= COMMAND_ALERT) ||
-               (c->kind >= COMMAND_PUSHING && c->kind <= COMMAND_ENCRYPTED)) {
+               (c->kind >= COMMAND_PUSHING && c->kind <= COMMAND_ENCRYPTED) || c->kind == COMMAND_TAKE) {
         out.file.reason = cut(c->file.reason, REASON_SIZE_MAX);
     }
     return out;
@@ -481,6 +514,10 @@ static const struct wire_field result_fields[] = {
     {5, WIRE_U64, RESULT_AT(file), 0, UINT64_MAX},
     {6, WIRE_MANY, RESULT_AT(results), 0, REQUEST_TRANSFERS_MAX, &submit_result_message,
      RESULT_AT(results_count)},
+    {7, WIRE_U64, RESULT_AT(money.count), 0, UINT64_MAX},
+    {8, WIRE_I64, RESULT_AT(money.debit), 0, INT64_MAX},
+    {9, WIRE_I64, RESULT_AT(money.credit), 0, INT64_MAX},
+    {10, WIRE_U64, RESULT_AT(next), 0, UINT64_MAX},
 };
 static const struct wire_message result_message = {
     &shardgate__v1__command_result__descriptor,

@@ -7,6 +7,7 @@
 #include "proto/client.h"
 #include "proto/level.h"
 #include "proto/settings/settings.h"
+#include "proto/open_item.h"
 
 /* Numbers are in the log: append only. */
 enum command_kind {
@@ -53,7 +54,25 @@ enum command_kind {
     COMMAND_DECIDE,  /* A person has decided about one of these that changed nothing. */
     COMMAND_REQUEUE, /* Payments of a file that the bank has rejected wait for the next one. From LEVEL_REQUEUE on. */
     COMMAND_ANSWER, /* An operator records what the bank has said about a file. From LEVEL_STATUS on. */
+    /* From LEVEL_STATUS on: */
+    COMMAND_TAKE,   /* An operator fences a file to deliver it by hand, or gives it back. */
+    COMMAND_BULK,   /* Many held payments are released, or recorded as paid elsewhere. */
+    COMMAND_REVIEW, /* Open items and settlement: see enum review_step. */
     COMMAND_KINDS
+};
+
+struct money {
+    uint64_t count; /* Of transfers. */
+    struct cents debit, credit;
+};
+
+enum review_step {
+    REVIEW_REPORT = 1,  /* The leader has counted the payments of an open item. */
+    REVIEW_FILE,        /* The leader has counted the payments of a file that are no longer allowed. */
+    REVIEW_ANNOUNCE,    /* Items that opened or closed get their events. */
+    REVIEW_SETTLE,      /* Files whose effective entry date has come get their events. */
+    REVIEW_ACKNOWLEDGE, /* An operator ends an open item. */
+    REVIEW_STEPS
 };
 
 /* A window of a day: the key of its row. */
@@ -123,7 +142,7 @@ struct command_submitter {
     struct span name;
 };
 
-enum screen_verdict { SCREEN_HOLD = 1, SCREEN_RELEASE, SCREEN_REFUSE };
+enum screen_verdict { SCREEN_HOLD = 1, SCREEN_RELEASE, SCREEN_REFUSE, SCREEN_PAID_ELSEWHERE };
 
 enum hook_step {
     HOOK_TAKEN = 1, /* It has what it was sent. */
@@ -268,6 +287,8 @@ struct command {
             /* An answer of who screens payments, or what stands in its place: it is about one that is
              * held for that alone. From LEVEL_HOOKS on. */
             bool is_answer;
+            bool
+                is_default; /* With is_answer: the service gave none, and the setting decides. From LEVEL_STATUS on. */
             int64_t for_ms; /* HOLD of a person: it ends by itself after so long; 0: never. */
         } screen;
         struct {
@@ -330,6 +351,24 @@ struct command {
                 total; /* The file's debits and credits, as the operator quotes them; 0: not given. */
         } answer;
         struct {
+            enum screen_verdict verdict; /* RELEASE or PAID_ELSEWHERE. */
+            struct span reason;
+            /* The filter. What is empty or false selects all. */
+            struct span originator, submitted_file;
+            bool is_restored;
+            bool is_step;     /* Continue the one that was begun. Nothing else is set. */
+            uint64_t after;   /* A dry run continues behind this payment, */
+            struct money sum; /* and has found these so far. */
+        } bulk;
+        struct {
+            enum review_step step;
+            enum open_kind kind;
+            uint64_t number; /* Of the item's file; 0: it has none. */
+            struct money money;
+            struct span reason;
+            struct day day; /* SETTLE: today, in the shard's time zone. */
+        } review;
+        struct {
             struct window_id window; /* Closed, and stopped by them. */
             struct command_misfit *misfits;
             size_t misfits_count; /* 1 to QUARANTINE_MISFITS. */
@@ -382,6 +421,7 @@ struct command {
             uint64_t from;             /* ENCRYPTED: bytes before this piece. */
             struct span data;          /* ENCRYPTED: up to ENCRYPTED_PIECE_BYTES. */
             uint64_t settings_version; /* ENCRYPTED, first piece: it was made for their keys. */
+            bool undo;                 /* TAKE: give it back. */
             struct span stream;        /* PROMISE: whose endpoint it is; empty: the shard's own. */
         } file;
         struct {
@@ -438,6 +478,8 @@ struct command_result {
                          * PROPOSE: the proposal's. */
     struct submit_result *results; /* SUBMIT, in the order of the command. */
     size_t results_count;
+    struct money money; /* The payments that an operator's command has moved or decided. */
+    uint64_t next;      /* BULK: it continues behind this payment; 0: it is done. */
 };
 void command_result_encode(const struct command_result *r, struct bytes *out);
 /* SG_INVALID. All that out points to is in the arena. */

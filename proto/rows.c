@@ -49,6 +49,8 @@ static const struct wire_field transfer_fields[] = {
     {66, WIRE_ENUM, TRANSFER_AT(answer), FILE_ANSWER_NONE, FILE_ANSWERS - 1},
     {67, WIRE_U64, TRANSFER_AT(dishonored_by), 0, UINT64_MAX},
     {68, WIRE_BOOL, TRANSFER_AT(is_contested), 0, 1},
+    {69, WIRE_BOOL, TRANSFER_AT(is_paid_elsewhere), 0, 1},
+    {70, WIRE_BOOL, TRANSFER_AT(is_unscreened), 0, 1},
     {80, WIRE_SPAN, TRANSFER_AT(duplicate_of), 0, TRANSFER_ID_SIZE_MAX},
     {81, WIRE_U64, TRANSFER_AT(unit), 0, UINT64_MAX},
 };
@@ -137,6 +139,17 @@ static const struct wire_field file_fields[] = {
     {62, WIRE_I64, FILE_AT(requeued.credit), 0, INT64_MAX},
     {63, WIRE_BOOL, FILE_AT(is_only_echoed), 0, 1},
     {64, WIRE_U64, FILE_AT(contradicted_index), 0, UINT64_MAX},
+    {65, WIRE_I64, FILE_AT(taken_ms), 0, INT64_MAX},
+    {66, WIRE_BOOL, FILE_AT(is_stopped), 0, 1},
+    {67, WIRE_BOOL, FILE_AT(is_withdrawn), 0, 1},
+    {68, WIRE_BOOL, FILE_AT(has_live_payments), 0, 1},
+    {69, WIRE_U64, FILE_AT(settle_days), 0, UINT64_MAX},
+    {70, WIRE_U64, FILE_AT(rejected.count), 0, UINT64_MAX},
+    {71, WIRE_I64, FILE_AT(rejected.debit), 0, INT64_MAX},
+    {72, WIRE_I64, FILE_AT(rejected.credit), 0, INT64_MAX},
+    {73, WIRE_U64, FILE_AT(paid_elsewhere.count), 0, UINT64_MAX},
+    {74, WIRE_I64, FILE_AT(paid_elsewhere.debit), 0, INT64_MAX},
+    {75, WIRE_I64, FILE_AT(paid_elsewhere.credit), 0, INT64_MAX},
 };
 
 #define MONEY_AT(member) offsetof(struct money, member)
@@ -167,6 +180,12 @@ static const struct wire_field ledger_fields[] = {
     {13, WIRE_U64, LEDGER_AT(quarantined.count), 0, UINT64_MAX},
     {14, WIRE_I64, LEDGER_AT(quarantined.debit), 0, INT64_MAX},
     {15, WIRE_I64, LEDGER_AT(quarantined.credit), 0, INT64_MAX},
+    {16, WIRE_U64, LEDGER_AT(paid_elsewhere.count), 0, UINT64_MAX},
+    {17, WIRE_I64, LEDGER_AT(paid_elsewhere.debit), 0, INT64_MAX},
+    {18, WIRE_I64, LEDGER_AT(paid_elsewhere.credit), 0, INT64_MAX},
+    {19, WIRE_U64, LEDGER_AT(returned_apart.count), 0, UINT64_MAX},
+    {20, WIRE_I64, LEDGER_AT(returned_apart.debit), 0, INT64_MAX},
+    {21, WIRE_I64, LEDGER_AT(returned_apart.credit), 0, INT64_MAX},
 };
 
 #define COUNTERS_AT(member) offsetof(struct counters_row, member)
@@ -228,6 +247,16 @@ static const struct wire_field counters_fields[] = {
     {91, WIRE_U64, COUNTERS_AT(exported.event), 0, UINT64_MAX},
     {92, WIRE_U64, COUNTERS_AT(exported.inbound), 0, UINT64_MAX},
     {93, WIRE_U64, COUNTERS_AT(exported.item), 0, UINT64_MAX},
+    {94, WIRE_U64, COUNTERS_AT(paid_elsewhere.count), 0, UINT64_MAX},
+    {95, WIRE_I64, COUNTERS_AT(paid_elsewhere.debit), 0, INT64_MAX},
+    {96, WIRE_I64, COUNTERS_AT(paid_elsewhere.credit), 0, INT64_MAX},
+    {97, WIRE_U64, COUNTERS_AT(returned_apart.count), 0, UINT64_MAX},
+    {98, WIRE_I64, COUNTERS_AT(returned_apart.debit), 0, INT64_MAX},
+    {99, WIRE_I64, COUNTERS_AT(returned_apart.credit), 0, INT64_MAX},
+    {100, WIRE_U64, COUNTERS_AT(revived_count), 0, UINT64_MAX},
+    {101, WIRE_U64, COUNTERS_AT(live_until_seq), 0, UINT64_MAX},
+    {102, WIRE_I64, COUNTERS_AT(items_since_ms), 0, INT64_MAX},
+    {103, WIRE_BOOL, COUNTERS_AT(wants_close), 0, 1},
 };
 
 #define EVENT_FIELD_AT(member) offsetof(struct event_field, member)
@@ -269,6 +298,8 @@ static const struct wire_field draft_fields[] = {
     {13, WIRE_U64, DRAFT_AT(sum.hash), 0, UINT64_MAX},
     {14, WIRE_U32, DRAFT_AT(same_day_late_count), 0, FILE_LINES_MAX},
     {15, WIRE_BOOL, DRAFT_AT(dropped), 0, 1},
+    {16, WIRE_U64, DRAFT_AT(settle_days), 0, UINT64_MAX},
+    {17, WIRE_BOOL, DRAFT_AT(has_live_payments), 0, 1},
 };
 
 #define ATTEMPT_AT(member) offsetof(struct attempt_row, member)
@@ -351,11 +382,11 @@ static const uint8_t transfer_last[] = {0, 10, 64, 81};
 static const uint8_t former_last[] = {0, 1, 6, 6};
 static const uint8_t fold_last[] = {0, 4, 5, 5};
 static const uint8_t window_last[] = {0, 19, 20, 20};
-static const uint8_t file_last[] = {0, 16, 62, 64};
-static const uint8_t counters_last[] = {0, 18, 93, 93};
-static const uint8_t ledger_last[] = {0, 1, 12, 12};
+static const uint8_t file_last[] = {0, 16, 62, 75};
+static const uint8_t counters_last[] = {0, 18, 93, 103};
+static const uint8_t ledger_last[] = {0, 1, 15, 21};
 static const uint8_t event_last[] = {0, 7, 8, 8};
-static const uint8_t draft_last[] = {0, 1, 14, 14};
+static const uint8_t draft_last[] = {0, 1, 15, 17};
 static const uint8_t attempt_last[] = {0, 7, 10, 10};
 static const uint8_t promise_last[] = {0, 1, 10, 10};
 static const uint8_t proposal_last[] = {0, 1, 10, 10};
@@ -777,6 +808,7 @@ static const struct wire_field item_fields[] = {
     {11, WIRE_BOOL, ITEM_AT(is_accepted), 0, 1},
     {20, WIRE_U64, ITEM_AT(dishonored_by), 0, UINT64_MAX},
     {21, WIRE_BOOL, ITEM_AT(is_doubt), 0, 1},
+    {22, WIRE_BOOL, ITEM_AT(is_counted_apart), 0, 1},
     {80, WIRE_U64, ITEM_AT(previous), 0, UINT64_MAX},
 };
 
@@ -824,6 +856,7 @@ static const char *const file_resolve_names[FILE_RESOLVES] = {
     [FILE_RESOLVE_UPLOADED] = "uploaded",
     [FILE_RESOLVE_ABANDONED] = "abandoned",
     [FILE_RESOLVE_RESEND] = "resend",
+    [FILE_RESOLVE_TAKEN] = "taken",
 };
 
 bool file_is_unconfirmed(const struct file_row *f)

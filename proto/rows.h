@@ -6,11 +6,6 @@
 
 #include "proto/command.h"
 
-struct money {
-    uint64_t count; /* Of transfers. */
-    struct cents debit, credit;
-};
-
 enum transfer_state {
     TRANSFER_PENDING = 1,
     TRANSFER_SEALED,
@@ -71,6 +66,8 @@ struct transfer_row {
     uint64_t
         dishonored_by; /* seq of the newest dishonor of its return; 0: none, or from before LEVEL_STATUS. */
     bool is_contested; /* The receiving bank has contested that dishonor. */
+    bool is_paid_elsewhere; /* CANCELLED here, and an operator has recorded that it was paid. */
+    bool is_unscreened;     /* The screening service has not answered, whatever else holds it. */
     /* It was held because its batch repeats one of the NACHA file with this id; or empty. */
     struct span duplicate_of;
     uint64_t unit; /* seq of the first payment of its balanced NACHA batch; 0: it is of none. */
@@ -147,9 +144,10 @@ enum file_resolve {
     FILE_RESOLVE_UPLOADED,
     FILE_RESOLVE_ABANDONED,
     FILE_RESOLVE_RESEND, /* By 'files resend': it goes out again. */
+    FILE_RESOLVE_TAKEN,  /* By 'files take': it is delivered by hand. */
     FILE_RESOLVES
 };
-const char *file_resolve_name(enum file_resolve r); /* "" "uploaded" "abandoned" "resend" */
+const char *file_resolve_name(enum file_resolve r); /* "" "uploaded" "abandoned" "resend" "taken" */
 
 struct file_row {
     struct command_seal seal; /* members live in a row of their own: NULL here. */
@@ -194,6 +192,13 @@ struct file_row {
     bool is_only_echoed;       /* is_told rests on reconciliation entries alone. */
     uint64_t
         contradicted_index; /* Where the bank said that it has it, after payments had left it; 0: it has not. */
+    int64_t taken_ms;       /* When an operator fenced it for delivery by hand; 0: nobody has. */
+    bool is_stopped;   /* It has a payment that is no longer allowed, and is withdrawn when its hold ends. */
+    bool is_withdrawn; /* Abandoning it returns its payments to the queue. */
+    bool has_live_payments; /* It stays, with payments that were accepted to be uploaded. */
+    uint64_t settle_days;   /* Effective entry dates that are not announced yet. Bit n is creation_day + n. */
+    struct money rejected;  /* Entries in it that an operator has recorded as rejected. */
+    struct money paid_elsewhere; /* ABANDONED: its payments that are recorded so. */
 };
 /* None of its payments is in it any more. */
 bool file_is_requeued(const struct file_row *f);
@@ -220,6 +225,8 @@ struct draft_row {
     uint32_t members_count, judged_count, marked_count;
     struct file_totals sum; /* Of those judged: entries, addenda, cents, hash. */
     uint32_t same_day_late_count;
+    uint64_t settle_days;   /* Of those marked, as in file_row, */
+    bool has_live_payments; /* and so is this. */
     bool dropped; /* There will be no such file: its members' rows go, some at a time, and then this one. */
 };
 
@@ -377,6 +384,7 @@ struct item_row {
     struct span decided_by, decided_why;
     bool is_accepted;       /* It has changed the payment after all. */
     uint64_t dishonored_by; /* seq of the newest transfer that sends it back; 0: none does. */
+    bool is_counted_apart;  /* It counts in returned_apart. */
     bool is_doubt;          /* It counts in doubts_count of its payment while it is open. */
     uint64_t previous;      /* The NOC before this one for the same receiver; 0: none. */
 };
@@ -422,6 +430,14 @@ struct counters_row {
     uint64_t exceptions_count; /* Of them, that wait for a person. */
     struct money requeued; /* That left a file which the bank had rejected: a payment as often as it did. */
     struct exported exported;
+    /* From LEVEL_STATUS on. */
+    struct money paid_elsewhere; /* Of those cancelled. */
+    struct money
+        returned_apart; /* Money that came back by an exception: a dishonored one, or a contested dishonor. */
+    uint64_t revived_count;  /* Abandoned files that were recorded as delivered after all. */
+    uint64_t live_until_seq; /* Payments below this were accepted before a stream stopped uploading. */
+    int64_t items_since_ms;  /* Older answers of the bank make no open item: 0.2.0 no longer reported them. */
+    bool wants_close;        /* The payments of a withdrawn file wait for a window. */
 };
 
 /* The shard's money before the first command of a quarter of an hour in which any moved. Each
@@ -431,6 +447,7 @@ struct ledger_row {
     uint64_t index;   /* Of that command. */
     uint64_t next_file;
     struct money accepted, pending, sealed, cancelled, abandoned, held, quarantined, returned, requeued;
+    struct money paid_elsewhere, returned_apart;
 };
 
 struct event_field {

@@ -40,6 +40,7 @@ INIT(retention, &d->env)                           START(retention) RUN(retentio
 INIT(returns,   &d->env)                           START(returns)   RUN(returns)   STOP(returns)
 INIT(holds,     &d->env)                           START(holds)     RUN(holds)     STOP(holds)
 INIT(screening, &d->env)                           START(screening) RUN(screening) STOP(screening)
+INIT(review,    &d->env, &d->windows)              START(review)                   STOP(review)
 INIT(hooks,     &d->env)                                            RUN(hooks)     STOP(hooks)
 INIT(inbound,   &d->env)                                                           STOP(inbound)
 
@@ -96,6 +97,11 @@ static void run_inbound(struct duties *d, unsigned woken)
     }
 }
 
+static void run_review(struct duties *d, unsigned woken)
+{
+    review_look(&d->review, (woken & DUTY_REVIEW) != 0);
+}
+
 /* Tasks start, run and stop in this order, which decides the order of their proposals. */
 /* clang-format off */
 static const struct leader_task_ops leader_tasks[] = {
@@ -115,6 +121,7 @@ static const struct leader_task_ops leader_tasks[] = {
     {DUTY_SCREENING, 0,                           init_screening, start_screening, run_screening, stop_screening},
     {DUTY_HOOKS,     0,                           init_hooks,     NULL,            run_hooks,     stop_hooks},
     {DUTY_INBOUND,   DUTY_CONFIRMED,              init_inbound,   NULL,            run_inbound,   stop_inbound},
+    {DUTY_REVIEW,    DUTY_ANNOUNCE,               init_review,    start_review,    run_review,    stop_review},
 };
 /* clang-format on */
 #define LEADER_TASKS (sizeof leader_tasks / sizeof leader_tasks[0])
@@ -180,7 +187,7 @@ static void become_ready(struct duties *d, uint64_t term)
         }
         woken |= leader_tasks[i].duty;
     }
-    bool may_have_returns = d->env.has_inbound || d->env.has_requeued;
+    bool may_have_returns = d->env.has_inbound || d->env.has_requeued || d->env.has_payments;
     duty_wake(&d->env, may_have_returns ? woken : woken & ~(unsigned)DUTY_RETURNS);
 }
 
@@ -222,6 +229,7 @@ void duties_told(struct duties *d, enum command_kind kind)
     if (!d->env.is_ready) {
         return;
     }
+    duty_wake_review(&d->env, kind);
     if (kind == COMMAND_CLOSE) {
         windows_told(&d->windows);
         duty_wake(&d->env, DUTY_WINDOWS | DUTY_SEALING | DUTY_OVERDUE);
@@ -230,7 +238,7 @@ void duties_told(struct duties *d, enum command_kind kind)
     } else if (kind == COMMAND_SUSPEND || kind == COMMAND_SCREEN) {
         duty_wake(&d->env, DUTY_HOLDS);
     } else if (kind == COMMAND_FILE_CANCEL || kind == COMMAND_RESOLVE || kind == COMMAND_RESEND ||
-               kind == COMMAND_ANSWER) {
+               kind == COMMAND_ANSWER || kind == COMMAND_TAKE) {
         duty_wake(&d->env, DUTY_RETRY | DUTY_OVERDUE);
     } else if (kind == COMMAND_HOOK) {
         hooks_told(&d->hooks);

@@ -25,6 +25,7 @@
 #include "shard/upload/rehearse.h"
 #include "shard/upload/upload.h"
 #include "shard/duties/windows.h"
+#include "shard/duties/review.h"
 
 struct duties {
     struct duty_env env;
@@ -48,6 +49,7 @@ struct duties {
     struct returns returns;
     struct holds holds;
     struct screening screening;
+    struct review review;
     struct hooks hooks;
     struct inbound inbound;
 };

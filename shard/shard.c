@@ -9,6 +9,7 @@
 #include "shard/duties.h"
 #include "shard/replica/auditor.h"
 #include "shard/replica/keeper.h"
+#include "shard/duties/dry_run.h"
 
 struct shard {
     struct shard_options options;
@@ -414,8 +415,15 @@ static void answer_run(struct task *t)
         struct shard_command *next = c->next;
         struct command_result result = {.err = c->err, .reason = span_str(c->why)};
         bool has_reason = c->why[0] != '\0';
+        struct arena a = ARENA_INIT;
+        if (c->err == SG_OK) { /* A dry run. */
+            enum sg_err decoded = command_result_decode(span_bytes(&c->encoded), &a, &result);
+            CHECK(decoded == SG_OK);
+            has_reason = true;
+        }
         bytes_release(&c->encoded);
         c->done(c, has_reason ? SG_OK : c->err, has_reason ? &result : NULL);
+        arena_release(&a);
         c = next;
     }
 }
@@ -464,6 +472,10 @@ static void command_done(struct proposal *p, enum sg_err err)
 /* That a person's command needs. */
 static uint32_t level_of(const struct command *c)
 {
+    if (c->kind >= COMMAND_ANSWER ||
+        (c->kind == COMMAND_SCREEN && c->screen.verdict == SCREEN_PAID_ELSEWHERE)) {
+        return LEVEL_STATUS;
+    }
     if (c->kind == COMMAND_PROPOSE || c->proposal != 0) {
         return LEVEL_ACCESS;
     }
@@ -488,9 +500,6 @@ static uint32_t level_of(const struct command *c)
     if (c->kind == COMMAND_REQUEUE) {
         return LEVEL_REQUEUE;
     }
-    if (c->kind == COMMAND_ANSWER) {
-        return LEVEL_STATUS;
-    }
     if (c->kind == COMMAND_EXPIRE) {
         return LEVEL_RETENTION;
     }
@@ -498,6 +507,19 @@ static uint32_t level_of(const struct command *c)
         return LEVEL_CANCEL_AHEAD;
     }
     return c->kind == COMMAND_RESOLVE && c->file.confirmed ? LEVEL_CONFIRM : LEVEL_MIN;
+}
+
+/* Put the command's result in the place of its encoding. It is answered as a refusal is. */
+static void try_command(struct shard *s, struct shard_command *c)
+{
+    struct dry_run *d = NULL;
+    struct bytes result = BYTES_NONE;
+    enum sg_err err = dry_run_open(&s->duties.env, &d);
+    err = err == SG_OK ? dry_run_apply(d, span_bytes(&c->encoded), &result) : err;
+    dry_run_close(d);
+    bytes_release(&c->encoded);
+    c->encoded = result;
+    refuse(s, c, err == SG_OK ? SG_OK : SG_BUSY);
 }
 
 void shard_command(struct shard *s, struct shard_command *c)
@@ -543,6 +565,10 @@ void shard_command(struct shard *s, struct shard_command *c)
     }
     command_encode(&c->command, &c->encoded);
     bytes_release(&packed);
+    if (c->is_dry_run) {
+        try_command(s, c);
+        return;
+    }
     c->proposal = (struct proposal){.command = span_bytes(&c->encoded), .done = command_done};
     enum sg_err err = group_propose(s->group, &c->proposal);
     if (err != SG_OK) {

@@ -117,6 +117,7 @@ void shard_look_inbound(struct shard *s);
 struct shard_command {
     struct command command;
     void (*done)(struct shard_command *c, enum sg_err err, const struct command_result *result);
+    bool is_dry_run;          /* Find its result, and change nothing. */
     struct proposal proposal; /* The shard's. */
     struct bytes encoded;
     struct shard *shard;

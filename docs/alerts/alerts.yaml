@@ -16,6 +16,96 @@ groups:
         annotations:
           summary: "{{ $value }} files that {{ $labels.instance }} answers for are on hold: a person must say what the bank has."
           runbook: docs/runbooks/ShardgateFileOnHold.md
+      - alert: ShardgateRejected
+        expr: shardgate_open_item_entries{kind="rejected"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The bank rejected a file, or entries of it. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateRejected.md
+      - alert: ShardgatePartlyRejected
+        expr: shardgate_open_item_entries{kind="partly_rejected"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The bank rejected a part of a file. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgatePartlyRejected.md
+      - alert: ShardgatePended
+        expr: shardgate_open_item_entries{kind="pended"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The bank has a file and has not decided about it. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgatePended.md
+      - alert: ShardgateContradicted
+        expr: shardgate_open_item_entries{kind="contradicted"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The bank has a file whose payments were requeued or canceled here. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateContradicted.md
+      - alert: ShardgateNeverUploaded
+        expr: shardgate_open_item_entries{kind="never_uploaded"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Payments were accepted to be uploaded, and a change of configuration put them into a stream with upload: never. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateNeverUploaded.md
+      - alert: ShardgateTaken
+        expr: shardgate_open_item_entries{kind="taken"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A file is fenced for delivery by hand, and its delivery is not recorded. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateTaken.md
+      - alert: ShardgateNotWithdrawn
+        expr: shardgate_open_item_entries{kind="not_withdrawn"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A payment is no longer allowed, and the bank has its file or may have it. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateNotWithdrawn.md
+      - alert: ShardgateRestored
+        expr: shardgate_open_item_entries{kind="restored"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A restore has held every waiting payment, because the lost cluster may have sent it. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateRestored.md
+      - alert: ShardgateStopped
+        expr: shardgate_open_item_entries{kind="stopped"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Waiting payments are no longer allowed, and stay out of files. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateStopped.md
+      - alert: ShardgateLate
+        expr: shardgate_open_item_entries{kind="late"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Payments will settle later than their submitter was told: a hold outlasted the cutoff, a window was missed, or the calendar changed. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateLate.md
+      - alert: ShardgateDuplicate
+        expr: shardgate_open_item_entries{kind="duplicate"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A submitted NACHA batch equals an earlier one, and is held. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateDuplicate.md
+      - alert: ShardgateScreeningDown
+        expr: shardgate_open_item_entries{kind="screening_down"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Requests to the screening service fail. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateScreeningDown.md
+      - alert: ShardgateUnscreened
+        expr: shardgate_open_item_entries{kind="unscreened"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "screening.otherwise has decided payments without an answer from the service. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateUnscreened.md
+      - alert: ShardgateInbound
+        expr: shardgate_open_item_entries{kind="inbound"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A file from the bank cannot be processed. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateInbound.md
+      - alert: ShardgateExceptions
+        expr: shardgate_open_item_entries{kind="exceptions"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Returns or NOCs could not be applied to a payment. Run: shardgate open-items list"
+          runbook: docs/runbooks/ShardgateExceptions.md
       - alert: ShardgateNoQuorum
         expr: shardgate_quorum == 0
         for: 1m

@@ -645,6 +645,14 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define ACK_ANSWERS_MAX 200             /* and files that it is about. */
 
 /* --- What status looks at ------------------------------------------------- */
+#define OPEN_ITEMS_MAX 100 /* Open items of one shard that are listed. The others follow as these end. */
+#define OPEN_ITEM_VISITS_MAX 300 /* Rows that are read for the sum of one open item. */
+#define REVIEW_FILES_MAX 16      /* Files with payments that are no longer allowed, found by one review. */
+#define REVIEW_SENT_DAYS \
+    14 /* A reversal, retry or correction is checked again for so long after it was accepted. */
+#define REVIEW_REST_FACTOR 10    /* After a review the leader rests so many times as long as it took. */
+#define BULK_PAYMENTS 200        /* Held payments that one step of a bulk release looks at. */
+#define SCREENING_DOWN_TRIES 2   /* Failed requests in a row that make an open item. */
 #define ATTENTION_WINDOWS_MAX 64 /* The newest; what is older is in files, or on hold as files. */
 #define ATTENTION_FILES_MAX 64   /* The newest, of ours and of the bank's. */
 #define SUMMARY_FILES_MAX 8      /* The newest file that is at the bank is among so many. */

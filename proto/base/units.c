@@ -216,3 +216,17 @@ char *time_text(int64_t unix_ms, char out[TIME_TEXT_SIZE])
     digits_put(out + 20, 3, (unsigned)(ms % 1000));
     return out;
 }
+
+const char *dollars_text(struct cents amount, char text[DOLLARS_TEXT_SIZE])
+{
+    char *p = text + DOLLARS_TEXT_SIZE - 1;
+    *p = '\0';
+    for (int64_t n = amount.n, digits = 0; n > 0 || digits < 3; n /= 10, digits++) {
+        if (digits % 3 == 2) {
+            *--p = digits == 2 ? '.' : ',';
+        }
+        *--p = (char)('0' + n % 10);
+    }
+    *--p = '$';
+    return p;
+}

@@ -68,4 +68,8 @@ unsigned aba_check_digit(uint32_t first_eight);
 #define TIME_TEXT_SIZE 32
 char *time_text(int64_t unix_ms, char out[TIME_TEXT_SIZE]);
 
+#define DOLLARS_TEXT_SIZE 32
+/* Write "$2,002,510.28" at the end of text, and return where it begins. amount is not negative. */
+const char *dollars_text(struct cents amount, char text[DOLLARS_TEXT_SIZE]);
+
 #endif

@@ -233,6 +233,23 @@ Done:
     file: int The number of the file that it concerns, or 0.
     window: text The name of the window that was closed, or empty.
     text: text A remark, or empty.
+    payments?: Money The payments that it moves or decides.
+    dry_run?: bool True if nothing was changed.
+OpenItem:
+  doc: Money that has not moved as its sender expects, and needs an operator.
+  with: [Money]
+  keys:
+    id: text Its kind, with its file's number if it has one.
+    kind: text The name of its kind.
+    since: time? When it opened.
+    text: text A sentence with its count and dollars.
+    why: text The cause, or empty.
+    command: text The command to run next.
+OpenItemList:
+  doc: A shard's open items.
+  with: [document]
+  keys:
+    open_items: OpenItem[] Those that are not acknowledged.
 Proposed:
   doc: A change to a shard that a second person must approve. Nothing is done yet.
   with: [document]
@@ -258,7 +275,9 @@ Ledger:
     on_hold: Money In files whose upload needs an operator's decision.
     abandoned: Money In files that were abandoned in the period.
     returned: Money Returned in the period.
-    requeued: Money Pending again because the bank rejected their file.
+    requeued: Money Pending again because the bank rejected their file, or it was withdrawn.
+    rejected: Money In files, rejected by the bank, and not requeued.
+    paid_elsewhere: Money Canceled here, and recorded as paid outside this cluster.
 Limit:
   doc: One originator's use of an exposure limit.
   keys:
@@ -374,6 +393,8 @@ FileDetails:
     abandoned_at: time? When it was abandoned.
     verified: bool Whether the outcome is verified and the staging files are removed.
     pushing_since: time? When a direct upload began.
+    taken_at?: time When it was fenced for delivery by hand.
+    withdrawn?: bool It has a payment that is no longer allowed. Its other payments go into a new file.
     sent_again: text The reason given for sending it again, or empty.
     reason: text Why it is on hold or abandoned, or empty.
     evidence: text? How Shardgate knows that the bank has it.
@@ -468,6 +489,8 @@ FileReversal:
     rejected: int The number of payments that could not be reversed.
     without_money: int The number of prenotes and zero-dollar entries, which need no reversal.
     requeued: int The number of payments that moved to another file.
+    payments: Money The new reversals.
+    dry_run: bool Whether nothing was changed.
     refused: RefusedReversal[] The payments that could not be reversed.
 
 # --- Returns, NOCs and inbound files --------------------------------------------------------------------------------
@@ -623,6 +646,7 @@ Event:
     subject: text The payment, window or file that it is about, or empty.
     text: text A sentence for people. Its wording may change.
     fields: EventFields
+    status?: PaymentStatus
     traceparent?: text The W3C trace context of its payment.
     transfer_id?: text The payment's id, if the event is about one payment.
     trace_number?: trace That payment's trace number, if it had one at the time.
@@ -1192,6 +1216,7 @@ Attention:
   keys:
     count: int The number of symptoms.
     cause?: text A key that is equal for the same cause on every node.
+    deliberate?: bool An operator wants it so, and it does not make the cluster degraded.
     more?: Symptom[] Some of the other symptoms.
 ShardCounts:
   doc: The number of shards.

@@ -112,6 +112,8 @@ enum sg_err duty_settings_load(struct duty_env *e)
     e->key = counters.key;
     e->has_inbound = counters.inbound_count > 0;
     e->has_requeued = counters.requeued.count > 0;
+    e->has_payments =
+        state_level(&counters) >= LEVEL_STATUS && counters.held.count + counters.sealed_count > 0;
     struct duty_settings *s = mem_zalloc(1, sizeof *s);
     s->refs_count = 1;
     err = state_settings(&r.rows, e->level, &s->arena, &s->s);
@@ -223,7 +225,34 @@ struct duty_call {
     uint64_t term;
     duty_done done;
     void *owner;
+    enum command_kind kind;
 };
+
+void duty_wake_review(struct duty_env *e, enum command_kind kind)
+{
+    static const unsigned woken[COMMAND_KINDS] = {[COMMAND_CANCEL] = DUTY_REVIEW,
+                                                  [COMMAND_SETTINGS] = DUTY_REVIEW,
+                                                  [COMMAND_MISSED] = DUTY_REVIEW,
+                                                  [COMMAND_WINDOW_DONE] = DUTY_REVIEW,
+                                                  [COMMAND_FILE_CANCEL] = DUTY_REVIEW,
+                                                  [COMMAND_RESOLVE] = DUTY_REVIEW,
+                                                  [COMMAND_LEVEL] = DUTY_REVIEW,
+                                                  [COMMAND_RELEASE] = DUTY_REVIEW,
+                                                  [COMMAND_RESEND] = DUTY_REVIEW,
+                                                  [COMMAND_SCREEN] = DUTY_REVIEW,
+                                                  [COMMAND_RETURNS] = DUTY_REVIEW,
+                                                  [COMMAND_DECIDE] = DUTY_REVIEW,
+                                                  [COMMAND_REQUEUE] = DUTY_REVIEW,
+                                                  [COMMAND_ANSWER] = DUTY_REVIEW,
+                                                  [COMMAND_BULK] = DUTY_REVIEW | DUTY_RETURNS,
+                                                  [COMMAND_TAKE] = DUTY_REVIEW,
+                                                  [COMMAND_UPLOADED] = DUTY_ANNOUNCE,
+                                                  [COMMAND_INBOUND] = DUTY_ANNOUNCE,
+                                                  [COMMAND_ABANDONED] = DUTY_ANNOUNCE | DUTY_RETURNS};
+    if (woken[kind] != 0 && (e->level >= LEVEL_STATUS || kind == COMMAND_LEVEL)) {
+        duty_wake(e, woken[kind]);
+    }
+}
 
 static void call_end(struct duty_call *c, enum sg_err err, const struct command_result *result)
 {
@@ -256,6 +285,9 @@ static void call_done(struct proposal *p, enum sg_err err)
     struct command_result result;
     err = command_result_decode(p->result, &a, &result);
     CHECK(err == SG_OK); /* Our own apply wrote it. */
+    if (result.err == SG_OK && !p->is_early && duty_is_current(c->env, c->term)) {
+        duty_wake_review(c->env, c->kind);
+    }
     call_end(c, SG_OK, &result);
     arena_release(&a);
 }
@@ -269,6 +301,7 @@ static struct duty_call *call_begin(struct duty_env *e, struct span command, boo
     c->term = e->term;
     c->done = done;
     c->owner = owner;
+    c->kind = command_kind_ahead(command);
     c->proposal.command = command;
     c->proposal.is_early = is_early;
     c->proposal.done = call_done;

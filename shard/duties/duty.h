@@ -52,7 +52,10 @@ enum duty_bit {
     DUTY_HOOKS = 1u << 11,
     DUTY_SCREENING = 1u << 12,
     DUTY_INBOUND = 1u << 13,
-    DUTY_RETURNS = 1u << 14 /* An inbound file is stored, and nobody has read it; or payments leave a file. */
+    DUTY_RETURNS =
+        1u << 14,           /* An inbound file is stored, and nobody has read it; or payments leave a file. */
+    DUTY_REVIEW = 1u << 15, /* A fact about payments has arrived. */
+    DUTY_ANNOUNCE = 1u << 16 /* An open item may have opened or closed, or a file may settle. */
 };
 
 /* The duties' view of their shard. Filled by its owner. */
@@ -99,6 +102,7 @@ struct duty_env {
     uint32_t level;    /* In force as this log says it; what is proposed carries it. */
     bool has_inbound;  /* By the log's counters: files came from the bank, */
     bool has_requeued; /* and payments of a rejected one were put back. */
+    bool has_payments; /* A withdrawal or a bulk release may be unfinished. */
     uint32_t key;      /* Of the log's counters when this leader became ready; what came since is its own. */
     struct duty_settings *settings; /* While ready; NULL: none in the log yet. */
     size_t outstanding_count;       /* Proposals, works and requests not yet answered. */
@@ -138,6 +142,9 @@ static inline void duty_wake(struct duty_env *e, unsigned duties)
 {
     e->wake(e, duties);
 }
+
+/* Wake the review as far as an applied command of this kind calls for it. */
+void duty_wake_review(struct duty_env *e, enum command_kind kind);
 
 /* What is accepted now is to be encrypted with this key; 0: with none. SG_NOKEY: this node
  * does not have it (number says which), so it can neither accept payments nor build files. */

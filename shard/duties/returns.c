@@ -82,6 +82,7 @@ static void work_run(struct work *work)
     if (w->err == SG_OK) {
         read.rows.keys = w->keys;
         w->err = state_requeue_next(&read.rows, &w->command);
+        w->err = w->err == SG_NOTFOUND ? state_bulk_next(&read.rows, &w->command) : w->err;
         w->err = w->err == SG_NOTFOUND ? state_returns_next(&read.rows, &w->reading, &w->arena, &w->command)
                                        : w->err;
         duty_read_end(&read);

@@ -5,6 +5,7 @@
 
 #include "proto/base/mem.h"
 #include "shard/ports/poster.h"
+#include "shard/state/rows/counters.h"
 
 #define NEVER INT64_MAX
 
@@ -39,9 +40,10 @@ void screening_init(struct screening *s, struct duty_env *env)
 void screening_start(struct screening *s)
 {
     s->noted_count = 0;
-    s->is_woken = s->has_failed = false;
+    s->is_woken = s->has_failed = s->is_reported = false;
     s->after = 0;
     s->ask_ms = 0;
+    s->led_since_ms = duty_now_ms(s->env);
     s->tries = s->refusals = 0;
 }
 
@@ -108,9 +110,10 @@ static void on_decided(void *owner, enum sg_err err, const struct command_result
 }
 
 static void decide(struct screening *s, const struct transfer *t, enum screen_verdict verdict,
-                   const char *reason)
+                   const char *reason, bool is_default)
 {
     struct command c = {.kind = COMMAND_SCREEN};
+    c.screen.is_default = is_default && s->env->level >= LEVEL_STATUS;
     c.screen.verdict = verdict;
     c.screen.id = t->id;
     c.screen.reason = span_str(reason);
@@ -127,10 +130,11 @@ static void decide_late(struct screening *s, const struct screening_job *j, cons
                                                    [SCREENING_REFUSE] = SCREEN_REFUSE};
     const struct screening_settings *set = &j->settings->s.shard.screening;
     if (set->way.url.n == 0) {
-        decide(s, &t->transfer, SCREEN_HOLD, "payments are not screened any more: a person must decide");
+        decide(s, &t->transfer, SCREEN_HOLD, "payments are not screened any more: a person must decide",
+               false);
     } else {
         decide(s, &t->transfer, verdicts[set->otherwise],
-               "who screens payments gave no answer before its deadline");
+               "who screens payments gave no answer before its deadline", true);
     }
 }
 
@@ -142,6 +146,27 @@ static const char *reason_of(const struct post_question *q)
     return q->reason[0] != '\0' && strcmp(q->reason, HELD_FOR_SCREENING) != 0
                ? q->reason
                : "by the program that screens payments";
+}
+
+static void on_reported(void *owner, enum sg_err err, const struct command_result *result)
+{
+    struct screening *s = owner;
+    (void)result;
+    s->is_reported = err == SG_OK;
+    duty_wake(s->env, DUTY_ANNOUNCE);
+}
+
+static void report_outage(struct screening *s, const struct screening_job *j, const char *why)
+{
+    struct command c = {
+        .kind = COMMAND_REVIEW,
+        .review = {
+            .step = REVIEW_REPORT, .kind = OPEN_SCREENING_DOWN, .reason = span_str(why), .day = DAY_NONE}};
+    for (size_t i = 0; i < j->count; i++) {
+        money_count(&c.review.money, j->found[i].transfer.side, j->found[i].transfer.amount);
+    }
+    s->is_reported = true;
+    duty_propose(s->env, &c, on_reported, s);
 }
 
 static void on_answer(struct post *p)
@@ -157,15 +182,19 @@ static void on_answer(struct post *p)
         const struct post_question *q = &p->questions[i];
         if (q->verdict != 0) {
             answered++;
-            decide(s, &q->transfer, q->verdict, reason_of(q));
+            decide(s, &q->transfer, q->verdict, reason_of(q), false);
         }
     }
     if (!p->is_taken) {
         fail(s, p->text);
+        if (s->tries >= SCREENING_DOWN_TRIES && !s->is_reported && s->env->level >= LEVEL_STATUS) {
+            report_outage(s, j, p->text);
+        }
     } else if (answered < p->questions_count) {
         fail(s, "it said nothing of some payments");
     } else {
         s->tries = 0;
+        s->is_reported = false;
     }
     job_end(j);
     if (answered == 0) {
@@ -202,7 +231,10 @@ static void go_on(struct screening *s, struct screening_job *j)
     int64_t left_ms = NEVER;
     for (size_t i = 0; i < j->count; i++) {
         int64_t its_ms = set->way.url.n == 0 ? 0 : j->found[i].accepted_ms + set->deadline_ms - now_ms;
-        if (its_ms <= 0 && knows_time) {
+        /* The deadline may have passed while nobody led. Then the service is asked once first. */
+        bool is_unasked = j->found[i].accepted_ms < s->led_since_ms && s->tries == 0 && set->way.url.n > 0 &&
+                          e->poster != NULL;
+        if (its_ms <= 0 && knows_time && !is_unasked) {
             decide_late(s, j, &j->found[i]);
         } else if (its_ms > 0 && its_ms < left_ms) {
             left_ms = its_ms;

@@ -13,6 +13,8 @@ struct screening_job;
 struct screening {
     struct duty_env *env;
     struct task timer;
+    bool is_reported;          /* The present outage has its open item. */
+    int64_t led_since_ms;      /* Unix time. */
     struct screening_job *job; /* At work; NULL: none. */
     size_t noted_count;        /* Commands under way. */
     bool is_woken;             /* Meanwhile something happened. */

@@ -46,6 +46,10 @@ static enum sg_err apply_kind(struct apply *a)
         return apply_requeue(a);
     case COMMAND_ANSWER:
         return apply_recorded_answer(a);
+    case COMMAND_BULK:
+        return apply_bulk(a);
+    case COMMAND_REVIEW:
+        return apply_review(a);
     case COMMAND_PROPOSE:
         return apply_propose(a);
     case COMMAND_REJECT:
@@ -63,6 +67,7 @@ static enum sg_err apply_kind(struct apply *a)
     case COMMAND_RESEND:
     case COMMAND_PROMISE:
     case COMMAND_ENCRYPTED:
+    case COMMAND_TAKE:
         return apply_file(a);
     case COMMAND_LEVEL:
         return apply_level(a);
@@ -102,6 +107,7 @@ enum sg_err apply_settle(struct apply *a, const struct counters_row *before)
     a->rows->level = state_level(&a->counters);
     counters_check(&a->counters);
     enum sg_err err = waiting_write(a);
+    a->counters.wants_close = a->counters.wants_close && a->command->kind != COMMAND_CLOSE;
     err = err == SG_OK ? note_leader(a) : err;
     err = err == SG_OK ? ledger_note(a, before) : err;
     return err == SG_OK ? store_put_counters(a->rows, &a->counters) : err;

@@ -40,6 +40,10 @@ MUST_USE enum sg_err apply_decide(struct apply *a);
 MUST_USE enum sg_err apply_requeue(struct apply *a);
 /* An operator records what the bank has said about a file (recorded.c). */
 MUST_USE enum sg_err apply_recorded_answer(struct apply *a);
+/* Many held payments are released or recorded as paid elsewhere (holds/bulk.c). */
+MUST_USE enum sg_err apply_bulk(struct apply *a);
+/* Open items and settlement (open/apply_review.c). */
+MUST_USE enum sg_err apply_review(struct apply *a);
 /* PROPOSE, REJECT. */
 MUST_USE enum sg_err apply_propose(struct apply *a);
 MUST_USE enum sg_err apply_reject(struct apply *a);

@@ -215,6 +215,12 @@ static inline bool transfer_is_screened(const struct transfer_row *t)
            span_is(t->held_why, HELD_FOR_SCREENING);
 }
 
+/* Is the screening service still to be asked about it? Something else may hold it too. */
+static inline bool transfer_awaits_screening(const struct transfer_row *t)
+{
+    return transfer_is_screened(t) || (t->state == TRANSFER_HELD && t->is_unscreened);
+}
+
 /* A page of those that do, by number. SG_NOKEY: r->keys can't read them. */
 struct screened {
     struct transfer transfer;
@@ -273,7 +279,8 @@ MUST_USE enum sg_err state_hook_behind(struct rows *r, const struct hook_setting
  * transfers left behind. files: those of state_files_open_work(). */
 struct attention {
     const char *kind;
-    char text[320]; /* What, why, and the command that helps. */
+    bool is_deliberate; /* An operator wants it so: it is shown, and is not ill health. */
+    char text[320];     /* What, why, and the command that helps. */
 };
 MUST_USE enum sg_err state_attention(struct rows *r, const struct file_row *files, size_t files_count,
                                      int64_t now_ms, struct arena *a, struct attention **out, size_t *count);
@@ -298,6 +305,8 @@ struct file_link {
 };
 MUST_USE enum sg_err state_links(struct rows *r, uint64_t file, struct arena *a, struct file_link **out,
                                  size_t *count);
+/* Fill c with the next step of a bulk release that was begun. SG_NOTFOUND: there is none. */
+MUST_USE enum sg_err state_bulk_next(struct rows *r, struct command *c);
 /* The next REQUEUE of what was begun. SG_NOTFOUND: there is nothing to go on with. */
 MUST_USE enum sg_err state_requeue_next(struct rows *r, struct command *c);
 /* All attempts of a file, oldest first. */
@@ -388,6 +397,7 @@ MUST_USE enum sg_err state_file_number(struct rows *r, struct span name, uint64_
 struct removed_transfer {
     enum transfer_state state; /* SEALED: it was paid; CANCELLED. */
     uint64_t file;             /* That it was in; 0: none. */
+    uint8_t status;            /* Its final enum payment_status; 0: it was removed before LEVEL_STATUS. */
     int64_t ahead_ms; /* It was cancelled then, before it came; 0: it came, and stood for its retention. */
 };
 /* SG_NOTFOUND: the transfer is there, or the id is new. */
@@ -427,9 +437,10 @@ struct ledger_count {
     struct ledger_row found;      /* sealed and abandoned: of the transfers' rows. */
     struct money filed;           /* Of the files' rows: all that they were sealed with. */
     struct money rejected;        /* Of them, what had left one by then that the bank had rejected. */
-    bool is_held_unsure;   /* One was held and let go since then: whether it was held before, nobody knows. */
-    uint64_t seq, file;    /* Counted up to here. */
-    uint64_t removed_file; /* Removed after their retention: files up to this one, */
+    bool is_held_unsure; /* One was held and let go since then: whether it was held before, nobody knows. */
+    uint64_t seq, file;  /* Counted up to here. */
+    uint64_t revived_count;
+    uint64_t removed_file;                          /* Removed after their retention: files up to this one, */
     struct money removed_sealed, removed_cancelled; /* and these payments, which have no rows; */
     struct money removed_returned;                  /* some of them had come back. */
     bool is_done;

@@ -29,7 +29,7 @@ extern const struct layout layout_record, layout_status, layout_nodes, layout_no
     layout_file, layout_members, layout_ledger, layout_found, layout_windows_next, layout_screened,
     layout_replicas, layout_operations, layout_drain, layout_safe, layout_top, layout_rebalance,
     layout_webhooks, layout_imported, layout_events_all, layout_journal, layout_inbound, layout_returns,
-    layout_changes, layout_exceptions, layout_rates, layout_limits, layout_fsck;
+    layout_changes, layout_exceptions, layout_rates, layout_limits, layout_open_items, layout_fsck;
 extern const struct layout layout_versions, layout_doctor, layout_journal_check;
 
 /* Functions of verbs. Each has said why when it does not answer CLI_DONE. */
@@ -78,9 +78,21 @@ enum cli_exit run_top(struct cli *c);      /* verbs_balance.c */
 enum cli_exit top_measure(struct cli *c, bool (*wait)(int ms), json_t **out);
 enum cli_exit run_screen_top(struct cli *c); /* verbs_top.c */
 enum cli_exit run_rebalance(struct cli *c);
-enum cli_exit run_retry(struct cli *c);   /* ABA ID NEW_ID. submit.c */
-enum cli_exit run_correct(struct cli *c); /* The same. */
-enum cli_exit run_screen(struct cli *c);  /* ABA ID...: hold, release, refuse. verbs_screen.c */
+enum cli_exit run_retry(struct cli *c);     /* ABA ID NEW_ID. submit.c */
+enum cli_exit run_correct(struct cli *c);   /* The same. */
+enum cli_exit run_file_take(struct cli *c); /* generic.c */
+/* Run a verb that moves money, with its preview and its question (commands/confirm.c). act() carries it out, or with
+ * is_dry_run only finds its answer; it prints nothing but errors, and sets *answer to a new reference or NULL. */
+enum cli_exit cli_confirmed(struct cli *c, struct aba shard, json_t **answer,
+                            enum cli_exit (*act)(struct cli *c, struct aba shard, bool is_dry_run,
+                                                 json_t **answer));
+/* Ask this question on a terminal, unless --yes is given. Return CLI_DONE to go on. */
+enum cli_exit cli_ask_person(struct cli *c, const char *question);
+/* The act() of a verb that is one request. */
+enum cli_exit cli_act(struct cli *c, struct aba shard, bool is_dry_run, json_t **answer);
+/* Print the answer of such a verb, with its payments and dollars. */
+void cli_show_money(struct cli *c, const json_t *answer);
+enum cli_exit run_screen(struct cli *c); /* ABA ID...: hold, release, refuse. verbs_screen.c */
 enum cli_exit run_file_show(struct cli *c);
 enum cli_exit run_file_reverse(struct cli *c);
 enum cli_exit run_file_verify(struct cli *c);

@@ -58,12 +58,13 @@ static bool read_cluster(struct yaml_reader *r, const struct yaml_node *n, struc
 static bool read_all(struct yaml_reader *r, const struct yaml_node *root, const char *cluster,
                      struct client_config *out)
 {
-    static const char *const known[] = {"current", "clusters", NULL};
+    static const char *const known[] = {"current", "confirm", "clusters", NULL};
     const struct yaml_node *clusters = yaml_get(root, "clusters");
     struct span current = SPAN_NONE;
 
     if (!yaml_keys(r, root, "configuration of the tool", known) ||
-        !yaml_text(r, root, "current", false, NAME_SIZE_MAX, &current)) {
+        !yaml_text(r, root, "current", false, NAME_SIZE_MAX, &current) ||
+        !yaml_bool(r, root, "confirm", &out->confirms)) {
         return false;
     }
     if (clusters == NULL || clusters->kind != YAML_MAP || clusters->count == 0) {

@@ -2,6 +2,7 @@
  * SHARDGATE_CONFIG names. 'shardgate init' writes one.
  *
  *     current: prod                # the cluster of a command that names none
+ *     confirm: yes                 # on a terminal, ask before every command that moves money
  *     clusters:
  *       prod:
  *         addresses: [tcp://10.1.0.1:7411, tcp://10.1.0.2:7411]
@@ -15,6 +16,7 @@
 #define SUPERVISOR_CONFIG_CLIENT_CONFIG_H
 
 #include <stddef.h>
+#include <stdbool.h>
 
 #include "proto/base/check.h"
 #include "proto/base/err.h"
@@ -22,7 +24,8 @@
 
 struct client_config {
     char cluster[NAME_SIZE_MAX + 1];
-    char addresses[(ADDRESS_SIZE_MAX + 1) * CLIENT_ADDRESSES_MAX];      /* Separated by commas. */
+    char addresses[(ADDRESS_SIZE_MAX + 1) * CLIENT_ADDRESSES_MAX]; /* Separated by commas. */
+    bool confirms;
     char ca[PATH_SIZE_MAX];                                             /* "": in clear. */
     char cert[PATH_SIZE_MAX], key[PATH_SIZE_MAX], token[PATH_SIZE_MAX]; /* Files; "": none. */
 };

@@ -122,6 +122,10 @@ MUST_USE bool dishonor_refuses(struct call *c);
 /* --- verbs_requeue.c --------------------------------------------------------------- */
 /* files requeue as a command. false: the call has been answered. */
 MUST_USE bool requeue_fill(struct call *c, struct lane_slot *s, struct command *out);
+/* verbs_repair.c */
+MUST_USE bool take_fill(struct call *c, struct lane_slot *s, struct command *out);
+MUST_USE bool bulk_fill(struct call *c, struct lane_slot *s, struct command *out);
+MUST_USE bool acknowledge_fill(struct call *c, struct lane_slot *s, struct command *out);
 MUST_USE bool answer_fill(struct call *c, struct lane_slot *s, struct command *out);
 /* --- verbs_inbound.c --------------------------------------------------------------- */
 /* inbound put and retry as a command. false: the call has been answered. */

@@ -16,6 +16,111 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="ShardgateFileOnHold",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
       - {expr: 'count(ALERTS{alertname="ShardgateFileOnHold",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateRejected
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="rejected"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateRejected",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateRejected",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgatePartlyRejected
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="partly_rejected"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgatePartlyRejected",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgatePartlyRejected",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgatePended
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="pended"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgatePended",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgatePended",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateContradicted
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="contradicted"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateContradicted",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateContradicted",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateNeverUploaded
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="never_uploaded"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateNeverUploaded",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateNeverUploaded",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateTaken
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="taken"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateTaken",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateTaken",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateNotWithdrawn
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="not_withdrawn"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateNotWithdrawn",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateNotWithdrawn",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateRestored
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="restored"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateRestored",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateRestored",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateStopped
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="stopped"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateStopped",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateStopped",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateLate
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="late"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateLate",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateLate",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateDuplicate
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="duplicate"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateDuplicate",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateDuplicate",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateScreeningDown
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="screening_down"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateScreeningDown",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateScreeningDown",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateUnscreened
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="unscreened"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateUnscreened",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateUnscreened",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateInbound
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="inbound"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateInbound",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateInbound",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateExceptions
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="exceptions"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateExceptions",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateExceptions",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
   - name: ShardgateNoQuorum
     interval: 1m
     input_series:

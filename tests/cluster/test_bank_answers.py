@@ -94,6 +94,99 @@ def test_repairs_follow_the_status():
         c.run("transfers", "list", A, "--status", "paid", status=2)
 
 
+def open_items(c):
+    return {i["id"]: (i["entries"], i["debit_cents"] + i["credit_cents"]) for i in c.ask("open-items", "list", A)["open_items"]}
+
+
+def status_of(c, payment):
+    return c.ask("transfers", "show", A, payment["id"])["status"]
+
+
+def events_of(c, kind):
+    return [e for e in c.ask("events", A)["events"] if e["kind"] == kind]
+
+
+def seal_paused(c, payments):
+    """Seal a file that stays here until 'shards release'."""
+    count = len(c.files(A))
+    c.run("shards", "hold", A, "--reason", "the server is down")
+    c.accept(payments)
+    c.run("windows", "close", A)
+    until("it is sealed", lambda: len(c.files(A)) > count)
+
+
+def test_delivery_by_hand():
+    with Cluster() as c:
+        d = Desk(c)
+        taken, canceled = transfers(A, 2, amount=125000)
+        seal_paused(c, [taken])
+        c.run("status", "--check")  # A pause is not ill health.
+        c.run("files", "resolve", A, 1, "--as", "uploaded", "--reason", "portal", status=4)
+        same(c.ask("files", "take", A, 1, "--reason", "down", "--dry-run")["payments"]["entries"], 1, "payments in the preview")
+        same(open_items(c), {}, "after a dry run")
+        path = os.path.join(c.dir, "taken.ach")
+        check("$1,250.00" in c.cli("files", "take", A, 1, "--out", path, "--reason", "down").stdout, "take prints the dollars")
+        same(open_items(c), {"taken-1": (1, 125000)}, "a taken file")
+        c.run("files", "cancel", A, 1, status=4)
+        c.run("shards", "release", A)
+        d.send(transfers(A, 1))
+        same(len(d.bank.files()), 1, "files at the bank, which lacks the taken one")
+        c.run("files", "resolve", A, 1, "--as", "uploaded", "--reason", "portal")
+        same((c.ask("files", "show", A, 1)["state"], open_items(c)), ("uploaded", {}), "after its delivery")
+
+        seal_paused(c, [canceled])
+        c.run("files", "cancel", A, 3, "--reason", "delivered through the portal")
+        same(status_of(c, canceled), "cancelled", "after the runbook of 0.2.0")
+        c.run("files", "resolve", A, 3, "--as", "uploaded", "--reason", "portal")
+        check(status_of(c, canceled) in ("sent", "settled"), "a corrected file's payment is paid")
+        ledger = c.ask("ledger", A)
+        check(ledger["adds_up"], f"the ledger: {ledger}")
+        same(c.ask("files", "reverse", A, 3, "--originator", "nobody")["accepted"], 0, "reversals for another originator")
+        same(c.ask("files", "reverse", A, 3, "--dry-run")["payments"]["entries"], 1, "reversals in the preview")
+        same(c.ask("files", "reverse", A, 3, "--reason", "wrong amount")["accepted"], 1, "reversals after the preview")
+        c.hashes_equal(A)
+
+
+def test_open_items_and_withdrawal():
+    with Cluster() as c:
+        d = Desk(c, ack_forms=FORMS)
+        first, second, other = transfers(A, 3, amount=1000)
+        sent = d.send([first, second])
+        seal_paused(c, [other, {"id": "undo", "routing_number": A, "reverses": first["id"]}])
+        d.put(printed(sent, "FILE REJECTED", "OVER THE LIMIT"))
+        until("the paused file is stopped", lambda: c.ask("files", "show", A, 2).get("withdrawn"))
+        c.run("shards", "release", A)
+        until("a new file is at the bank", lambda: len(d.bank.files()) == 2)
+        same((len(d.bank.files()[-1].entries), c.ask("transfers", "show", A, other["id"])["file"]), (1, 3), "without the reversal")
+        until("both are open", lambda: open_items(c) == {"rejected-1": (2, 2000), "stopped": (1, 1000)})
+        c.run("status", "--check", status=7)
+        until("both are announced", lambda: {e["subject"] for e in events_of(c, "open_item.opened")} == {"rejected-1", "stopped"})
+
+        c.run("transfers", "cancel", A, "undo")
+        c.run("transfers", "cancel", A, first["id"])
+        c.run("files", "resend", A, 1, "--reason", "a call", status=4)
+        until("one payment is left", lambda: open_items(c) == {"rejected-1": (1, 1000)})
+        same(c.ask("files", "requeue", A, 1, "--dry-run")["payments"]["entries"], 1, "payments in the preview")
+        same(status_of(c, second), "rejected", "after a dry run")
+        c.run("open-items", "acknowledge", A, "rejected-1", "--reason", "paid by check")
+        c.run("status", "--check")
+        c.hashes_equal(A)
+
+
+def test_bulk_decisions():
+    with Cluster() as c:
+        Desk(c)
+        held = transfers(A, 450, amount=100, hold=True)
+        c.accept(held)
+        c.run("transfers", "mark-paid", A, held[0]["id"], "--reason", "paid by wire")
+        again = c.submit([held[0]])
+        check("paid outside" in str(again) and "id of its own" not in str(again), f"the advice for a replay: {again}")
+        for options, count in ((["--restored"], 0), (["--originator", "nobody"], 0), (["--dry-run"], 449), ([], 449), ([], 0)):
+            answer = c.ask("transfers", "release", A, "--all", "--reason", "reviewed", *options)
+            same(answer["payments"]["entries"], count, f"released with {options}")
+        same((status_of(c, held[0]), status_of(c, held[-1])), ("paid_elsewhere", "scheduled"), "statuses")
+
+
 def test_rejected_files_and_batches():
     with Cluster() as c:
         d = Desk(c, ack_forms=FORMS)

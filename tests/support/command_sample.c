@@ -317,6 +317,27 @@ static void fill_answer(struct command *c)
     c->answer.total.n = 125075;
 }
 
+static void fill_bulk(struct command *c)
+{
+    c->bulk.verdict = SCREEN_PAID_ELSEWHERE;
+    c->bulk.reason = span_str("the bank has them");
+    c->bulk.originator = span_str("acme");
+    c->bulk.submitted_file = span_str("ach-1");
+    c->bulk.is_restored = true;
+    c->bulk.after = 7;
+    c->bulk.sum = (struct money){3, {100}, {250}};
+}
+
+static void fill_review(struct command *c)
+{
+    c->review.step = REVIEW_FILE;
+    c->review.kind = OPEN_STOPPED;
+    c->review.number = 12;
+    c->review.money = (struct money){2, {100}, {250}};
+    c->review.reason = span_str("its original was rejected");
+    c->review.day = day_of(2026, 11, 30);
+}
+
 static void (*const fills[COMMAND_KINDS])(struct command *c) = {
     [COMMAND_SUBMIT] = fill_submit,
     [COMMAND_CANCEL] = fill_cancel,
@@ -354,6 +375,9 @@ static void (*const fills[COMMAND_KINDS])(struct command *c) = {
     [COMMAND_DECIDE] = fill_decide,
     [COMMAND_REQUEUE] = fill_requeue,
     [COMMAND_ANSWER] = fill_answer,
+    [COMMAND_TAKE] = fill_file,
+    [COMMAND_BULK] = fill_bulk,
+    [COMMAND_REVIEW] = fill_review,
 };
 
 /* A command of each kind, every field set. */

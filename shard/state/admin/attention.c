@@ -13,6 +13,7 @@ struct attention_list {
     struct rows *rows;
     struct arena *arena;
     int64_t now_ms;
+    bool is_deliberate; /* Of what is added now. */
     struct bytes found; /* struct attention */
     struct hold_row *holds;
     size_t holds_count;
@@ -21,7 +22,7 @@ struct attention_list {
 static void PRINTF_LIKE(4, 5)
     add(struct attention_list *l, const char *kind, const struct window_id *window, const char *fmt, ...)
 {
-    struct attention a = {.kind = kind};
+    struct attention a = {.kind = kind, .is_deliberate = l->is_deliberate};
     char day[DAY_TEXT_SIZE];
     int n = window == NULL
                 ? 0
@@ -253,22 +254,16 @@ static enum sg_err add_rejected(struct attention_list *l, const char *aba)
     return err;
 }
 
-/* What the bank has sent. */
+/* From LEVEL_STATUS on these are open items. */
 static enum sg_err add_inbound(struct attention_list *l)
 {
     struct counters_row c;
     char aba[ABA_TEXT_SIZE];
     enum sg_err err = store_get_counters(l->rows, &c);
-    if (err != SG_OK || c.inbound_count == 0) {
+    if (err != SG_OK || c.inbound_count == 0 || state_level(&c) >= LEVEL_STATUS) {
         return err;
     }
     (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
-    if (c.exceptions_count > 0) {
-        add(l, "exceptions", NULL,
-            "%" PRIu64 " items of what the bank has sent change no payment before a person has decided: "
-            "'shardgate exceptions list %s' says what to do",
-            c.exceptions_count, aba);
-    }
     err = add_rejected(l, aba);
     return err == SG_OK ? add_failed(l, aba) : err;
 }
@@ -276,11 +271,13 @@ static enum sg_err add_inbound(struct attention_list *l)
 enum sg_err state_attention(struct rows *r, const struct file_row *files, size_t files_count, int64_t now_ms,
                             struct arena *a, struct attention **out, size_t *count)
 {
-    struct attention_list l = {.rows = r, .arena = a, .now_ms = now_ms, .found = BYTES_NONE};
+    struct attention_list l = {
+        .rows = r, .arena = a, .now_ms = now_ms, .is_deliberate = true, .found = BYTES_NONE};
     enum sg_err err = add_holds(&l);
     if (err == SG_OK) {
         err = add_held_payments(&l);
     }
+    l.is_deliberate = false;
     if (err == SG_OK) {
         err = add_modifiers(&l);
     }

@@ -1,6 +1,7 @@
 #include <stdio.h>
 
 #include "shard/state/families.h"
+#include "shard/state/open/items.h"
 
 /* From here on commands may be of the new level. One that was proposed before and
  * comes behind this entry keeps its own. A level never goes back. */
@@ -17,6 +18,11 @@ enum sg_err apply_level(struct apply *a)
         return apply_same(a, "this shard stands at level %u", level);
     }
     a->counters.level = to;
+    a->rows->level = to;
+    enum sg_err err = level < LEVEL_STATUS && to >= LEVEL_STATUS ? open_items_adopt(a) : SG_OK;
+    if (err != SG_OK) {
+        return err;
+    }
     return apply_event(a, EVENT_LEVEL_CHANGED,
                        span_str(aba_text((struct aba){(uint32_t)a->rows->group}, aba)),
                        EVENT_FIELDS(event_number("level", to)));

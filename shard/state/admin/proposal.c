@@ -60,8 +60,9 @@ static enum sg_err judge_screen(struct apply *a, const struct command *act, bool
 {
     struct transfer_row row;
     enum sg_err err = state_transfer_by_id(a->rows, act->screen.id, a->arena, &row);
-    *good = err == SG_OK && (act->screen.verdict == SCREEN_HOLD ? row.state == TRANSFER_PENDING
-                                                                : transfer_is_kept(row.state));
+    *good = err == SG_OK && (act->screen.verdict == SCREEN_PAID_ELSEWHERE ? row.state != TRANSFER_SEALED
+                             : act->screen.verdict == SCREEN_HOLD         ? row.state == TRANSFER_PENDING
+                                                                          : transfer_is_kept(row.state));
     if (*good || (err != SG_OK && err != SG_NOTFOUND)) {
         return err;
     }

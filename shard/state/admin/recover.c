@@ -29,6 +29,7 @@
 #include "shard/state/rows/modifier.h"
 #include "shard/state/admin/proposal.h"
 #include "shard/state/files/requeue.h"
+#include "shard/state/holds/restored.h"
 
 #define DAY_MS INT64_C(86400000)
 
@@ -50,6 +51,7 @@ static enum sg_err hold_file(struct apply *a, struct file_row *f, struct span wh
 {
     f->cancel_wanted = false; /* Decided in the old cluster, which may have gone another way. */
     f->resolve = FILE_RESOLVE_NONE;
+    f->taken_ms = 0;
     f->attempts_count += f->attempts_count == 0;
     f->reason = file_question(a, f, why);
     if (f->state != FILE_HOLD) {
@@ -103,6 +105,7 @@ static enum sg_err hold_files(struct apply *a, struct recovery *x)
     }
     err = err == SG_OK ? proposals_reject(a, span_str("recovery")) : err;
     err = err == SG_OK ? requeue_stop(a) : err;
+    err = err == SG_OK ? store_index(a->rows, key_table(TABLE_BULK), false) : err;
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         if (file_is_open(&files[i])) {
             x->files++;
@@ -123,10 +126,9 @@ static enum sg_err keep_transfers(struct apply *a, struct recovery *x)
     size_t count = 0;
     enum sg_err err = state_transfers_page(a->rows, &page, state, a->arena, &rows, &count);
     for (size_t i = 0; err == SG_OK && i < count && !FAULT_BUG("recovered-unasked"); i++) {
-        const char *before = rows[i].held_why.n > 0 && transfer_is_kept(rows[i].state) ? "; before: " : "";
-        const char *why = arena_printf(a->arena, SPAN_FMT ": it may have been sent, ask the bank%s" SPAN_FMT,
-                                       SPAN_ARG(x->why), before,
-                                       SPAN_ARG(before[0] == '\0' ? SPAN_NONE : rows[i].held_why));
+        const char *before = rows[i].held_why.n > 0 && transfer_is_kept(rows[i].state) ? RESTORE_BEFORE : "";
+        const char *why = arena_printf(a->arena, SPAN_FMT RESTORE_WORDS "%s" SPAN_FMT, SPAN_ARG(x->why),
+                                       before, SPAN_ARG(before[0] == '\0' ? SPAN_NONE : rows[i].held_why));
         x->transfers++;
         err = apply_keep(a, &rows[i], apply_text(a, span_str(why), REASON_SIZE_MAX));
     }
@@ -195,7 +197,15 @@ enum sg_err state_recover(struct rows *r, uint64_t index, struct recovery *x)
         err = has_draft;
         goto out;
     }
+    struct command withdrawal;
+    if (x->step != RECOVERY_FILES && state_requeue_next(r, &withdrawal) == SG_OK) {
+        withdrawal.time_ms = x->time_ms; /* Its payments must be back in the queue before they can be held. */
+        err = carry_out(r, index, &a.counters, &withdrawal, &arena);
+        goto out;
+    }
     command.level = state_level(&a.counters);
+    r->level = command.level;
+    a.counters.wants_close = false;
     const struct counters_row before = a.counters;
     a.term = before.term; /* Nobody leads. */
     if (x->step != RECOVERY_DONE) {

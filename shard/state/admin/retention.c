@@ -29,6 +29,7 @@
 #include "shard/state/files/requeue.h"
 #include "shard/state/inbound/returns.h"
 #include "shard/state/rows/tag.h"
+#include "shard/state/transfers/facts.h"
 
 #define PIECE_COST 16 /* A piece of an encrypted file is as large as so many other rows, and more. */
 
@@ -54,7 +55,8 @@ static enum sg_err has_rested(struct rows *r, const struct file_row *f, int64_t 
 {
     bool has_work = false;
     int64_t ended_ms = later(later(f->uploaded_ms, f->abandoned_ms), later(f->confirmed_ms, f->sealed_ms));
-    bool is_over = f->stays || ((f->state == FILE_UPLOADED || f->state == FILE_ABANDONED) && f->verified);
+    bool is_over = (f->stays && f->taken_ms == 0) ||
+                   ((f->state == FILE_UPLOADED || f->state == FILE_ABANDONED) && f->verified);
     enum sg_err err = store_has(r, key_number(TABLE_FILE_WORK, f->seal.file), &has_work);
     bool is_leaving = false; /* Its payments are. */
     err = err == SG_OK ? requeue_is_open(r, f->seal.file, &is_leaving) : err;
@@ -142,8 +144,9 @@ static enum sg_err next_of_removed(struct rows *r, const struct counters_row *c,
 }
 
 /* In this order: as long as members of an abandoned file are there, so is the row that cancels them. */
-static const enum state_table tables_of_file[] = {
-    TABLE_MEMBERS, TABLE_ABANDONED, TABLE_ATTEMPTS, TABLE_ENCRYPTED, TABLE_PIECES, TABLE_SHARES, TABLE_LINKS};
+static const enum state_table tables_of_file[] = {TABLE_MEMBERS,   TABLE_ABANDONED,  TABLE_ATTEMPTS,
+                                                  TABLE_ENCRYPTED, TABLE_PIECES,     TABLE_SHARES,
+                                                  TABLE_LINKS,     TABLE_FILE_ITEMS, TABLE_SETTLING};
 
 enum sg_err state_has_expired(struct rows *r, const struct settings *s, int64_t now_ms, bool *any)
 {
@@ -228,7 +231,18 @@ static enum sg_err remove_transfer(struct expiry *x, uint64_t seq, struct arena 
     if (err != SG_OK) {
         return err;
     }
-    err = FAULT_BUG("fold-expires") ? SG_OK : tag_put(a->rows, t.id, &row);
+    enum payment_status status = PAYMENT_NONE;
+    if (a->command->level >= LEVEL_STATUS) {
+        struct fact_reader reader = fact_reader_of(a, x->settings);
+        struct payment_facts facts;
+        reader.arena = scratch;
+        err = facts_of_payment(&reader, &row, &facts);
+        status = err == SG_OK ? payment_status(&facts) : PAYMENT_NONE;
+    }
+    if (err == SG_OK && transfer_original(&t).n + row.prenote.n > 0) {
+        err = store_index(a->rows, key_number(TABLE_FOLLOW_UPS, seq), false);
+    }
+    err = err != SG_OK || FAULT_BUG("fold-expires") ? err : tag_put(a->rows, t.id, &row, (uint8_t)status);
     err = err == SG_OK ? store_unmark(a->rows, id) : err;
     spend(x, 1);
     return err == SG_OK ? store_remove_transfer(a->rows, seq, &a->scratch) : err;
@@ -283,12 +297,12 @@ static enum sg_err remove_remains(struct expiry *x)
 static enum sg_err remove_file(struct expiry *x, const struct file_row *f)
 {
     struct apply *a = x->a;
-    uint8_t time[8];
+    uint8_t time[REMOVED_FILE_SIZE] = {[8] = (uint8_t)f->state, (uint8_t)f->answer};
     be64_put(time, (uint64_t)time_of(a));
     enum sg_err err = store_unmark(a->rows, key_number(TABLE_FILES, f->seal.file));
-    err = err == SG_OK
-              ? store_mark(a->rows, key_number(TABLE_REMOVED, f->seal.file), span_of(time, sizeof time))
-              : err;
+    err = err == SG_OK ? store_mark(a->rows, key_number(TABLE_REMOVED, f->seal.file),
+                                    span_of(time, a->command->level >= LEVEL_STATUS ? sizeof time : 8))
+                       : err;
     if (err != SG_OK) {
         return err;
     }
@@ -336,7 +350,7 @@ static enum sg_err remove_cancelled(struct expiry *x, struct span id, struct are
     if (err == SG_NOTFOUND) {
         return store_must(r, &key, state_transfer_removed(r, id, &removed));
     }
-    return err == SG_OK ? remove_transfer(x, row.seq, scratch) : err;
+    return err == SG_OK && row.file == 0 ? remove_transfer(x, row.seq, scratch) : err;
 }
 
 static enum sg_err remove_events(struct expiry *x, const struct file_row *oldest)
@@ -350,7 +364,8 @@ static enum sg_err remove_events(struct expiry *x, const struct file_row *oldest
     while (x->left > 0 &&
            (err = next_event(r, oldest, x->before_ms, after, up_to, &scratch, &event)) == SG_OK) {
         after = event.cursor;
-        if (span_is(event.kind, "transfer.cancelled") || span_is(event.kind, "transfer.refused")) {
+        if (span_is(event.kind, "transfer.cancelled") || span_is(event.kind, "transfer.refused") ||
+            span_is(event.kind, "transfer.paid_elsewhere")) {
             err = remove_cancelled(x, event.subject, &scratch);
         }
         err = err == SG_OK ? store_unmark(r, key_number(TABLE_EVENTS, event.cursor)) : err;

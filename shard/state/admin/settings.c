@@ -4,6 +4,7 @@
 #include "shard/state/families.h"
 #include "shard/state/holds/hold.h"
 #include "shard/state/admin/hook.h"
+#include "shard/ach/rules/stream.h"
 
 #define WHY_SIZE 256
 
@@ -33,6 +34,28 @@ static enum sg_err store_settings(struct apply *a, uint64_t version)
                        EVENT_FIELDS(event_number("version", version)));
 }
 
+/* Keep what the review of open items must know about the settings that accepted the waiting payments. */
+static enum sg_err note_waiting(struct apply *a, const struct settings *next)
+{
+    struct state_key key = key_number(TABLE_ACCEPTED_UNDER, a->counters.next_seq - 1);
+    struct settings before;
+    uint8_t version[8];
+    bool is_noted = false;
+    if (a->command->level < LEVEL_STATUS || a->counters.pending_count == 0) {
+        return SG_OK;
+    }
+    enum sg_err err = state_settings(a->rows, a->command->level, a->arena, &before);
+    for (size_t i = 0; err == SG_OK && i < next->shard.streams_count; i++) {
+        const struct stream_settings *was = stream_find(&before.shard, next->shard.streams[i].name);
+        if (next->shard.streams[i].stays && (was == NULL || !was->stays)) {
+            a->counters.live_until_seq = a->counters.next_seq;
+        }
+    }
+    be64_put(version, a->counters.settings_version);
+    err = err == SG_OK ? store_has(a->rows, key, &is_noted) : err;
+    return err == SG_OK && !is_noted ? store_mark(a->rows, key, span_of(version, sizeof version)) : err;
+}
+
 enum sg_err apply_settings(struct apply *a)
 {
     char why[WHY_SIZE] = "not an encoding of settings";
@@ -57,6 +80,7 @@ enum sg_err apply_settings(struct apply *a)
         return apply_same(a, "settings version %llu is in use", (unsigned long long)current);
     }
     err = hold_settings(a, &s);
+    err = err == SG_OK ? note_waiting(a, &s) : err;
     err = err == SG_OK ? hook_settings_follow(a, &s) : err;
     return err == SG_OK ? store_settings(a, s.version) : err;
 }

@@ -163,3 +163,10 @@ enum sg_err state_links(struct rows *r, uint64_t file, struct arena *a, struct f
     kv_cursor_release(&c);
     return err == SG_NOTFOUND ? SG_OK : err;
 }
+
+enum sg_err requeue_begin_withdrawn(struct apply *a, uint64_t file)
+{
+    static const uint8_t first_place_by_nobody[9] = {0};
+    return store_mark(a->rows, key_number(TABLE_REQUEUES, file),
+                      span_of(first_place_by_nobody, sizeof first_place_by_nobody));
+}

@@ -17,4 +17,7 @@ MUST_USE enum sg_err requeue_link(struct apply *a, const struct transfer_row *ro
 /* The file goes after its retention: what was said here of this member. SG_NOTFOUND: nothing was, for it is there still. */
 MUST_USE enum sg_err requeue_forget(struct apply *a, uint64_t file, uint64_t seq);
 
+/* Note that all payments of this withdrawn file are to be requeued. The leader continues with state_requeue_next(). */
+MUST_USE enum sg_err requeue_begin_withdrawn(struct apply *a, uint64_t file);
+
 #endif

@@ -7,6 +7,7 @@
 #include "shard/state/rows/attempts.h"
 #include "shard/state/rows/counters.h"
 #include "shard/state/rows/life.h"
+#include "shard/state/files/former.h"
 
 enum sg_err upload_refuse(struct apply *a, const struct file_row *f, const char *what)
 {
@@ -38,7 +39,8 @@ enum sg_err file_end_work(struct apply *a, const struct file_row *f)
  * staging: the work is over when VERIFIED says that those are removed. */
 static enum sg_err put_ended(struct apply *a, struct file_row *f)
 {
-    f->verified = f->attempts_count == 0;
+    f->verified =
+        f->attempts_count == 0 || (a->command->level >= LEVEL_STATUS && f->attempt == 0 && f->taken_ms != 0);
     enum sg_err err = store_put_file(a->rows, f);
     return err == SG_OK && f->verified ? file_end_work(a, f) : err;
 }
@@ -131,14 +133,14 @@ enum sg_err file_abandon(struct apply *a, struct file_row *f, const char *note)
     f->cancel_wanted = false;
     f->abandoned_ms = file_time(a);
     file_move(f, FILE_ABANDONED);
-    enum sg_err err = file_abandon_members(a, f);
+    enum sg_err err = f->is_withdrawn ? requeue_begin_withdrawn(a, f->seal.file) : file_abandon_members(a, f);
     if (err == SG_OK) {
         err = put_ended(a, f);
     }
     if (err != SG_OK) {
         return err;
     }
-    err = apply_event(a, EVENT_FILE_ABANDONED, f->seal.name,
+    err = apply_event(a, f->is_withdrawn ? EVENT_FILE_WITHDRAWN : EVENT_FILE_ABANDONED, f->seal.name,
                       EVENT_FIELDS(event_number("entries", f->seal.totals.entries),
                                    event_span("reason", f->reason), event_number(note, 1)));
     return err == SG_OK ? file_ended(a, f) : err;
@@ -198,6 +200,9 @@ static enum sg_err alert_alone(struct apply *a, const struct file_row *totals,
 static enum sg_err withdraw_totals(struct apply *a, struct file_row *totals, const struct file_row *payments)
 {
     const char *why = arena_printf(a->arena, "file " SPAN_FMT " is abandoned", SPAN_ARG(payments->seal.name));
+    if (totals->taken_ms != 0 && totals->state != FILE_ABANDONED) {
+        return alert_alone(a, totals, payments);
+    }
     switch (totals->state) {
     case FILE_SEALED:
     case FILE_CLAIMED:
@@ -332,8 +337,24 @@ enum sg_err push_again(struct apply *a, struct file_row *f)
                        EVENT_FIELDS(event_number("attempt", number)));
 }
 
+enum sg_err file_fence(struct apply *a, struct file_row *f)
+{
+    f->staged_attempt = 0;
+    f->cancel_wanted = false;
+    f->taken_ms = file_time(a);
+    f->attempts_count += f->attempts_count == 0; /* From now on the bank may have it. */
+    if (f->state != FILE_SEALED) {
+        file_move(f, FILE_SEALED);
+    }
+    enum sg_err err = store_put_file(a->rows, f);
+    return err != SG_OK ? err
+                        : apply_event(a, EVENT_FILE_TAKEN, f->seal.name,
+                                      EVENT_FIELDS(event_number("fenced", 1), event_span("reason", f->reason),
+                                                   event_span("by", a->command->by)));
+}
+
 /* The operator has looked at the bank: what it has is not our copy. */
-static enum sg_err resolve_uploaded(struct apply *a, struct file_row *f, const char *note)
+enum sg_err file_resolve_uploaded(struct apply *a, struct file_row *f, const char *note)
 {
     f->staged_attempt = 0;
     f->uploaded_ms = file_time(a);
@@ -355,10 +376,13 @@ enum sg_err file_end_resolve(struct apply *a, struct file_row *f, const char *no
     enum file_resolve as = f->resolve;
     CHECK(as != FILE_RESOLVE_NONE);
     f->resolve = FILE_RESOLVE_NONE;
+    if (as == FILE_RESOLVE_TAKEN) {
+        return file_is_acknowledged(f) ? answer_hold(a, f) : file_fence(a, f);
+    }
     if (as == FILE_RESOLVE_RESEND) {
         return push_again(a, f);
     }
-    return as == FILE_RESOLVE_UPLOADED ? resolve_uploaded(a, f, note) : answer_give_up(a, f, note);
+    return as == FILE_RESOLVE_UPLOADED ? file_resolve_uploaded(a, f, note) : answer_give_up(a, f, note);
 }
 
 /* A leader that was paused right before its rename can still deliver the staged

@@ -11,6 +11,10 @@
 /* The reason stored with a file that answer_hold() puts on hold. */
 #define FILE_WAS_THERE "the bank says that it has this file from an earlier attempt"
 
+#define FILE_WITHDRAWN                                                                                       \
+    "it was withdrawn, and its payments have returned to the queue ('shardgate files show' names their new " \
+    "file)"
+
 /* Refuse the command "what" because the file's state does not allow it. */
 enum sg_err upload_refuse(struct apply *a, const struct file_row *f, const char *what);
 /* Read an attempt that the file refers to. A missing row is SG_CORRUPT. */
@@ -37,6 +41,10 @@ MUST_USE enum sg_err answer_hold(struct apply *a, struct file_row *f);
 MUST_USE enum sg_err answer_give_up(struct apply *a, struct file_row *f, const char *note);
 /* Send the file by a new attempt. Call only when no staged copy can still be delivered. */
 MUST_USE enum sg_err push_again(struct apply *a, struct file_row *f);
+/* Fence the file for delivery by hand. Call only when no staged copy can still be delivered. */
+MUST_USE enum sg_err file_fence(struct apply *a, struct file_row *f);
+/* End the file as uploaded, on an operator's word. f is HOLD, STAGED with no deliverable copy, or ABANDONED. */
+MUST_USE enum sg_err file_resolve_uploaded(struct apply *a, struct file_row *f, const char *note);
 /* End a hold as f->resolve says, either now or once the staged copy is taken back. */
 MUST_USE enum sg_err upload_end_hold(struct apply *a, struct file_row *f);
 /* Carry out f->resolve. Call only when no staged copy can still be delivered. */

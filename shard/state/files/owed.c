@@ -89,36 +89,22 @@ char *owed_text(const struct owed *o, char out[OWED_TEXT_SIZE])
     return out;
 }
 
-/* Write "2,002,510.28" at the end of text, and return where it begins. */
-static const char *grouped_dollars(struct cents amount, char text[32])
-{
-    char *p = text + 31;
-    *p = '\0';
-    for (int64_t n = amount.n, digits = 0; n > 0 || digits < 3; n /= 10, digits++) {
-        if (digits % 3 == 2) {
-            *--p = digits == 2 ? '.' : ',';
-        }
-        *--p = (char)('0' + n % 10);
-    }
-    return p;
-}
-
 char *owed_advice(const struct owed *o, char out[OWED_TEXT_SIZE])
 {
     char aba[ABA_TEXT_SIZE];
-    char text[32];
-    const char *dollars = grouped_dollars(o->amount, text);
+    char text[DOLLARS_TEXT_SIZE];
+    const char *dollars = dollars_text(o->amount, text);
     (void)aba_text(o->shard, aba);
     if (o->file == 0) {
         (void)snprintf(out, OWED_TEXT_SIZE, ". Run: shardgate events %s", aba);
     } else if (o->is_unconfirmed) {
-        (void)snprintf(out, OWED_TEXT_SIZE, " ($%s)", dollars);
+        (void)snprintf(out, OWED_TEXT_SIZE, " (%s)", dollars);
     } else if (o->state == FILE_HOLD) {
-        (void)snprintf(out, OWED_TEXT_SIZE, " ($%s). Run: shardgate files show %" PRIu64 " --shard %s",
+        (void)snprintf(out, OWED_TEXT_SIZE, " (%s). Run: shardgate files show %" PRIu64 " --shard %s",
                        dollars, o->file, aba);
     } else {
         (void)snprintf(out, OWED_TEXT_SIZE,
-                       " ($%s). If the bank's server is down, run: shardgate files take %" PRIu64
+                       " (%s). If the bank's server is down, run: shardgate files take %" PRIu64
                        " --shard %s --out FILE --reason TEXT",
                        dollars, o->file, aba);
     }

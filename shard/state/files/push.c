@@ -7,6 +7,7 @@
 #include "shard/state/rows/attempts.h"
 #include "shard/state/rows/life.h"
 #include "shard/state/transfers/facts.h"
+#include "shard/state/rows/file_money.h"
 
 /* --- The one push --------------------------------------------------------------------- */
 
@@ -22,6 +23,9 @@ static const char *judge_pushing(const struct apply *a, const struct file_row *f
     }
     if (f->cancel_wanted) {
         return "it is being taken back";
+    }
+    if (file_is_fenced(f)) {
+        return "the file is fenced";
     }
     if (attempt->promise == BANK_CLASS_HOLD) {
         return f->state == FILE_STAGED && attempt->attempt == f->staged_attempt ? NULL
@@ -77,8 +81,13 @@ enum sg_err apply_pushing(struct apply *a, struct file_row *f)
 
 enum sg_err cancel_staged(struct apply *a, struct file_row *f)
 {
-    if (f->resolve == FILE_RESOLVE_UPLOADED || f->resolve == FILE_RESOLVE_RESEND) {
+    if (f->resolve == FILE_RESOLVE_UPLOADED || f->resolve == FILE_RESOLVE_RESEND ||
+        f->resolve == FILE_RESOLVE_TAKEN) {
         return upload_refuse(a, f, "cancel");
+    }
+    if (f->is_withdrawn) { /* Its payments must not return to the queue now. */
+        f->is_withdrawn = false;
+        return file_want_cancel(a, f, a->command->file.reason);
     }
     if (f->cancel_wanted) {
         return apply_same(a, "its cancel is under way");
@@ -136,17 +145,9 @@ static const char *judge_resend(const struct file_row *f)
 
 static enum sg_err ask_resend(struct apply *a, const struct file_row *f, const char **why)
 {
-    struct settings s = {.version = 0};
-    struct payment_facts facts;
-    const struct fact_reader r = fact_reader_of(a, &s);
-    if (a->command->level < LEVEL_STATUS) {
-        *why = judge_resend(f);
-        return SG_OK;
-    }
-    enum sg_err err = state_settings(a->rows, a->command->level, a->arena, &s);
-    err = err == SG_OK ? facts_of_file(&r, f, &facts) : err;
-    *why = err == SG_OK ? action_refusal(ACTION_RESEND, &facts, a->arena) : NULL;
-    return err;
+    *why = a->command->level < LEVEL_STATUS ? judge_resend(f) : f->is_withdrawn ? FILE_WITHDRAWN : NULL;
+    return a->command->level < LEVEL_STATUS || *why != NULL ? SG_OK
+                                                            : facts_refuse_file(a, ACTION_RESEND, f, why);
 }
 
 /* The same words sent twice (a command that is repeated because its answer was lost) send
@@ -171,7 +172,9 @@ enum sg_err apply_resend(struct apply *a, struct file_row *f)
         return apply_refuse(a, SG_CONFLICT, "resend refused: file " SPAN_FMT " is %s: %s",
                             SPAN_ARG(f->seal.name), file_state_name(f->state), why);
     }
+    a->result.money = file_money(f);
     f->resent = reason;
+    f->taken_ms = 0;
     f->reason = reason;
     answer_forget(f);
     f->is_told = f->is_told && !f->is_only_echoed; /* The echo was of the rejected upload. */

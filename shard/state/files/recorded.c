@@ -6,6 +6,7 @@
 #include "shard/state/files/outcome.h"
 #include "shard/state/inbound/answer.h"
 #include "shard/state/transfers/facts.h"
+#include "shard/state/rows/file_money.h"
 
 static bool is_rejection(const struct apply *a)
 {
@@ -66,13 +67,16 @@ static enum sg_err record_entries(struct apply *a, struct file_row *f)
         struct transfer_row row;
         struct state_key key = key_number(TABLE_TRANSFERS, c->answer.members[i]);
         err = store_must(a->rows, &key, store_get_transfer(a->rows, c->answer.members[i], a->arena, &row));
+        struct transfer t;
+        err = err == SG_OK ? store_content(a->rows, &row, a->arena, &t) : err;
         if (err == SG_OK && row.file == f->seal.file) {
-            row.answer = c->answer.answer;
+            file_note_entry(f, &row, &t, c->answer.answer);
             err = store_put_transfer(a->rows, &row, &a->scratch);
         } else if (err == SG_OK) { /* It was requeued. The word counts for all that were. */
             f->contradicted_index = is_rejection(a) ? 0 : a->index;
         }
     }
+    f->answered_ms = is_rejection(a) ? file_time(a) : f->answered_ms;
     if (!is_rejection(a)) { /* The file must not be resent or requeued as a whole any more. */
         f->is_told = true;
         f->is_only_echoed = false;

@@ -11,6 +11,7 @@
 #include "shard/state/inbound/rates.h"
 #include "shard/state/transfers/facts.h"
 #include "shard/state/transfers/waiting.h"
+#include "shard/state/rows/file_money.h"
 
 /* --- May they go? ---------------------------------------------------------------------------------------- */
 
@@ -108,7 +109,7 @@ static const char *member_refusal(const struct apply *a, const struct requeuer *
         return is_told(row) ? "" : NULL;
     }
     const struct payment_facts facts = facts_of_member(&q->reader, f, row);
-    return requeue_refusal(q, &facts, arena);
+    return f->is_withdrawn ? NULL : requeue_refusal(q, &facts, arena);
 }
 
 /* Set *why to the reason that the file's payments may not all leave it, or to NULL. */
@@ -203,11 +204,12 @@ static enum sg_err put_back(struct apply *a, const struct requeuer *q, struct fi
     row.effective = DAY_NONE;
     row.requeued_index = a->index;
     row.reconciled = 0;
-    row.answer = FILE_ANSWER_NONE;
+    file_note_entry(f, &row, &t, FILE_ANSWER_NONE);
     transfer_move(&row, TRANSFER_PENDING);
     counters_move(&a->counters, TRANSFER_SEALED, TRANSFER_PENDING, t.side, t.amount);
     waiting_add(a, row.stream, t.side, t.amount);
     money_count(&f->requeued, t.side, t.amount);
+    money_count(&a->result.money, t.side, t.amount);
     rates_sent(a, rates, &t);
     err = err == SG_OK ? store_put_transfer(a->rows, &row, &a->scratch) : err;
     return err == SG_OK ? store_mark(a->rows, key_number(TABLE_PENDING, seq), SPAN_NONE) : err;
@@ -293,7 +295,7 @@ static enum sg_err go_on(struct apply *a, const struct requeuer *q, struct file_
 {
     struct members_row members;
     bool was_owed = file_is_unconfirmed(f);
-    bool was_begun = b->place > 0;
+    bool was_begun = b->place > 0 || f->is_withdrawn;
     struct state_key key = key_number(TABLE_MEMBERS, f->seal.file);
     enum sg_err err =
         store_must(a->rows, &key, store_get_members_at(a->rows, f->seal.file, b->place, a->arena, &members));
@@ -309,6 +311,7 @@ static enum sg_err go_on(struct apply *a, const struct requeuer *q, struct file_
     if (err != SG_OK || b->place < f->seal.totals.entries) {
         return err == SG_OK ? begun_put(a, f->seal.file, b) : err;
     }
+    a->counters.wants_close = a->counters.wants_close || f->is_withdrawn;
     err = was_begun ? store_unmark(a->rows, key_number(TABLE_REQUEUES, f->seal.file)) : SG_OK;
     return err == SG_OK ? tell(a, f, b->reason, b->by) : err;
 }
@@ -331,13 +334,31 @@ enum sg_err state_requeue_next(struct rows *r, struct command *c)
 
 enum sg_err requeue_stop(struct apply *a)
 {
-    struct command next;
-    enum sg_err err = state_requeue_next(a->rows, &next);
-    while (err == SG_OK) {
-        err = store_unmark(a->rows, key_number(TABLE_REQUEUES, next.requeue.file));
-        err = err == SG_OK ? state_requeue_next(a->rows, &next) : err;
+    enum sg_err err = SG_OK;
+    for (uint64_t file = 0; err == SG_OK;) {
+        struct store_walk walk;
+        struct span value;
+        struct file_row f;
+        store_walk(&walk, a->rows, TABLE_REQUEUES, file);
+        err = store_walk_next(&walk, &file, &value);
+        store_walk_release(&walk);
+        struct state_key key = key_number(TABLE_REQUEUES, file);
+        err = err == SG_OK ? store_must(a->rows, &key, store_get_file(a->rows, file, a->arena, &f)) : err;
+        err = err == SG_OK && !f.is_withdrawn ? store_unmark(a->rows, key) : err;
     }
     return err == SG_NOTFOUND ? SG_OK : err;
+}
+
+enum sg_err requeue_rejected(struct apply *a, const struct transfer_row *row)
+{
+    struct requeuer q;
+    struct file_row f;
+    struct state_key key = key_number(TABLE_FILES, row->file);
+    enum sg_err err = requeuer_init(a, &q, false);
+    err = err == SG_OK ? store_must(a->rows, &key, store_get_file(a->rows, row->file, a->arena, &f)) : err;
+    bool was_owed = err == SG_OK && file_is_unconfirmed(&f);
+    err = err == SG_OK ? put_back_all(a, &q, &f, &row->seq, 1) : err;
+    return err == SG_OK ? settle(a, &f, was_owed) : err;
 }
 
 /* --- REQUEUE --------------------------------------------------------------------------------------------------- */
@@ -353,7 +374,8 @@ static enum sg_err step(struct apply *a, struct file_row *f)
     const char *why = NULL;
     err = err == SG_OK ? requeuer_init(a, &q, true) : err;
     q.reader.today = DAY_NONE; /* Its age was judged when it began. */
-    err = err == SG_OK && a->command->level >= LEVEL_STATUS ? judge_whole(a, &q, f, &why) : err;
+    err = err == SG_OK && a->command->level >= LEVEL_STATUS && !f->is_withdrawn ? judge_whole(a, &q, f, &why)
+                                                                                : err;
     bool is_accepted = a->command->level >= LEVEL_STATUS ? why != NULL : answer_tells(f);
     if (err == SG_OK && is_accepted) { /* It has said so meanwhile. The others stay where they are. */
         err = store_unmark(a->rows, key_number(TABLE_REQUEUES, f->seal.file));
@@ -415,5 +437,8 @@ enum sg_err apply_requeue(struct apply *a)
                          : requeue_named(a, &q, &f, reason, by);
     }
     struct begun b = {.place = 0, .by = by, .reason = reason};
-    return go_on(a, &q, &f, &b);
+    struct money all = file_money(&f);
+    err = go_on(a, &q, &f, &b);
+    a->result.money = all;
+    return err;
 }

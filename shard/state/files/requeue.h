@@ -18,4 +18,7 @@ MUST_USE enum sg_err requeue_is_open(struct rows *r, uint64_t file, bool *is_ope
 /* None is any more: a person decides anew (recover.c). */
 MUST_USE enum sg_err requeue_stop(struct apply *a);
 
+/* Take one payment whose status is rejected out of its file, without an event. It is pending afterward. */
+MUST_USE enum sg_err requeue_rejected(struct apply *a, const struct transfer_row *row);
+
 #endif

@@ -31,7 +31,9 @@ struct seal_work {
     struct file_totals sum;
     uint32_t same_day_late_count; /* Members that came too late to be same-day entries. */
     uint64_t modifiers;
-    const char *conflict; /* Why the command is refused; NULL: it is not. */
+    uint64_t settle_days;   /* As in file_row, of the members that are taken so far, */
+    bool has_live_payments; /* and so is this. */
+    const char *conflict;   /* Why the command is refused; NULL: it is not. */
 };
 
 static enum sg_err seal_make_draft(struct apply *a, const struct seal_work *s)
@@ -393,7 +395,7 @@ static struct day effective_of(const struct seal_work *s, size_t i, const struct
     return e.day;
 }
 
-static enum sg_err seal_member(struct apply *a, const struct seal_work *s, size_t i, struct arena *scratch,
+static enum sg_err seal_member(struct apply *a, struct seal_work *s, size_t i, struct arena *scratch,
                                struct rates_count *rates)
 {
     struct transfer_row row;
@@ -424,6 +426,11 @@ static enum sg_err seal_member(struct apply *a, const struct seal_work *s, size_
     row.trace =
         FAULT_BUG("kept-trace-by-place") ? s->seal->trace_start + (uint32_t)i : member_trace(s->seal, i, &t);
     row.effective = effective_of(s, i, &t);
+    if (s->level >= LEVEL_STATUS) {
+        int32_t days = row.effective.n - s->seal->creation_day.n;
+        s->settle_days |= UINT64_C(1) << (days < 0 ? 0 : days > 63 ? 63 : days);
+        s->has_live_payments = s->has_live_payments || seq < a->counters.live_until_seq;
+    }
     transfer_move(&row, TRANSFER_SEALED);
     counters_move(&a->counters, TRANSFER_PENDING, TRANSFER_SEALED, t.side, t.amount);
     rates_sent(a, rates, &t);
@@ -432,7 +439,7 @@ static enum sg_err seal_member(struct apply *a, const struct seal_work *s, size_
 }
 
 /* They are in it from now on. */
-static enum sg_err seal_take_members(struct apply *a, const struct seal_work *s, size_t from, size_t upto)
+static enum sg_err seal_take_members(struct apply *a, struct seal_work *s, size_t from, size_t upto)
 {
     struct arena scratch = ARENA_INIT;
     struct rates_count rates = {.first = NULL};
@@ -457,6 +464,8 @@ static enum sg_err store_file(struct apply *a, const struct seal_work *s)
         .level = s->level > LEVEL_MIN ? s->level : 0,
         .state = is_held ? FILE_HOLD : FILE_SEALED,
         .stays = stays,
+        .has_live_payments = stays && s->has_live_payments,
+        .settle_days = s->settle_days,
         .reason = !is_held                                   ? SPAN_NONE
                   : s->window.late || s->level < LEVEL_HOLDS ? span_str(FILE_HELD_WITH_WINDOW)
                                                              : span_str(FILE_HELD_BY_PERSON),
@@ -582,6 +591,8 @@ static enum sg_err load_draft(struct apply *a, const struct draft_row *d, uint32
     struct members_row before;
     *s = (struct seal_work){.seal = &d->seal, .index = d->index, .time_ms = d->time_ms, .level = d->level};
     s->sum = d->sum;
+    s->settle_days = d->settle_days;
+    s->has_live_payments = d->has_live_payments;
     s->same_day_late_count = d->same_day_late_count;
     enum sg_err err =
         store_must(a->rows, &key, store_get_members_at(a->rows, d->seal.file, from, a->arena, members));
@@ -671,6 +682,8 @@ static enum sg_err step_take(struct apply *a, struct draft_row *d, struct seal_w
         return err;
     }
     d->marked_count = upto;
+    d->settle_days = s->settle_days;
+    d->has_live_payments = s->has_live_payments;
     a->has_effect = true;
     if (upto < d->members_count && !FAULT_BUG("file-before-its-members")) {
         return store_put_draft(a->rows, d);

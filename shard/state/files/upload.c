@@ -9,6 +9,8 @@
 #include "shard/state/inbound/answer.h"
 #include "shard/state/rows/attempts.h"
 #include "shard/state/rows/life.h"
+#include "shard/state/rows/file_money.h"
+#include "shard/state/files/by_hand.h"
 
 /* One command about one file. The rules are those of the upload protocol: what
  * is staged is the only token that can ever become the file at the bank. */
@@ -17,7 +19,7 @@
 
 static enum sg_err apply_claim(struct apply *a, struct file_row *f)
 {
-    if (!file_can_move(f, FILE_CLAIMED) || f->cancel_wanted || f->stays) {
+    if (!file_can_move(f, FILE_CLAIMED) || f->cancel_wanted || f->stays || file_is_fenced(f)) {
         return upload_refuse(a, f, "claim");
     }
     if (file_waits(f)) {
@@ -84,7 +86,7 @@ static enum sg_err apply_staged(struct apply *a, struct file_row *f)
     if (f->state == FILE_STAGED && number == f->staged_attempt) {
         return apply_same(a, "attempt %" PRIu64 " is staged already", number);
     }
-    if (f->state != FILE_CLAIMED) {
+    if (f->state != FILE_CLAIMED || file_is_fenced(f)) {
         return upload_refuse(a, f, "staged");
     }
     const char *why = NULL;
@@ -124,6 +126,7 @@ static const char *uploaded_note(const struct file_row *f)
     case FILE_RESOLVE_ABANDONED:
         return "overruled";
     case FILE_RESOLVE_RESEND:
+    case FILE_RESOLVE_TAKEN:
         return "not_resent";
     case FILE_RESOLVE_NONE:
         return f->cancel_wanted ? "cancel_late" : "plain";
@@ -273,6 +276,18 @@ static enum sg_err apply_verified(struct apply *a, struct file_row *f)
 static enum sg_err apply_file_cancel(struct apply *a, struct file_row *f)
 {
     a->result.file = f->seal.file;
+    a->result.money = file_money(f);
+    if (f->taken_ms != 0 && f->state == FILE_SEALED) {
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "cannot cancel file " SPAN_FMT ": it was taken for delivery by hand. If it was not delivered, "
+            "pause it with 'shardgate files hold', give it back with 'files take --undo', and cancel it then",
+            SPAN_ARG(f->seal.name));
+    }
+    if (f->is_withdrawn && f->state == FILE_ABANDONED) {
+        return apply_refuse(a, SG_CONFLICT, "cannot cancel file " SPAN_FMT ": " FILE_WITHDRAWN,
+                            SPAN_ARG(f->seal.name));
+    }
     switch (f->state) {
     case FILE_SEALED:
     case FILE_CLAIMED:
@@ -301,6 +316,15 @@ static enum sg_err apply_resolve(struct apply *a, struct file_row *f)
     bool as_uploaded = a->command->file.as_uploaded || is_confirmed;
     enum file_resolve as = as_uploaded ? FILE_RESOLVE_UPLOADED : FILE_RESOLVE_ABANDONED;
     a->result.file = f->seal.file;
+    a->result.money = file_money(f);
+    if (f->is_withdrawn && f->state == FILE_ABANDONED) {
+        return apply_refuse(a, SG_CONFLICT, "cannot resolve file " SPAN_FMT ": " FILE_WITHDRAWN,
+                            SPAN_ARG(f->seal.name));
+    }
+    if (a->command->level >= LEVEL_STATUS && as_uploaded && !is_confirmed &&
+        (f->state == FILE_SEALED || f->state == FILE_CLAIMED || f->state == FILE_ABANDONED || f->stays)) {
+        return apply_delivered(a, f);
+    }
     if (is_confirmed && f->state == FILE_UPLOADED) {
         bool is_said = f->confirmed_ms != 0 && !f->confirmed_by_totals;
         f->confirmed_by_totals = false;
@@ -361,6 +385,10 @@ static enum sg_err apply_to(struct apply *a, struct file_row *f)
         return apply_resend(a, f);
     case COMMAND_ENCRYPTED:
         return apply_encrypted(a, f);
+    case COMMAND_TAKE:
+        return apply_take(a, f);
+    case COMMAND_BULK:
+    case COMMAND_REVIEW:
     case COMMAND_PROMISE:
     case COMMAND_PROPOSE:
     case COMMAND_REJECT:

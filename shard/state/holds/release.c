@@ -5,6 +5,11 @@
 #include "shard/state/families.h"
 #include "shard/state/holds/hold.h"
 #include "shard/state/rows/life.h"
+#include "shard/state/rows/file_money.h"
+
+#define DAY_MS INT64_C(86400000)
+#define LATEST_ZONE_MS \
+    (DAY_MS / 3) /* Apply knows no time zones. A day has passed when it is over in California. */
 
 static bool is_same_window(const struct window_id *a, const struct window_id *b)
 {
@@ -63,6 +68,15 @@ static enum sg_err release_window(struct apply *a, struct window_row *w, struct 
  * is at the bank. */
 static enum sg_err release_file(struct apply *a, struct file_row *f)
 {
+    char day[DAY_TEXT_SIZE];
+    struct day first = file_first_day(f);
+    if (!day_is_none(first) && first.n < (a->command->time_ms - LATEST_ZONE_MS) / DAY_MS) {
+        a->result.reason = span_str(arena_printf(a->arena,
+                                                 "warning: file %" PRIu64
+                                                 " has entries dated %s, which has passed. The bank will "
+                                                 "settle them at its next opportunity, or reject them",
+                                                 f->seal.file, day_text(first, day)));
+    }
     f->reason = SPAN_NONE;
     file_move(f, FILE_SEALED);
     return store_put_file(a->rows, f);

@@ -11,6 +11,7 @@
 #include "shard/state/inbound/returns.h"
 #include "shard/state/rows/store.h"
 #include "shard/state/transfers/facts.h"
+#include "shard/state/rows/counters.h"
 
 #define DAY_MS 86400000
 
@@ -40,7 +41,7 @@ static enum sg_err is_dishonored(struct rows *r, const struct item_row *item, st
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     err = store_get_transfer(r, seq, a, out);
-    *is_it = err == SG_OK && out->state != TRANSFER_CANCELLED;
+    *is_it = err == SG_OK && (out->state != TRANSFER_CANCELLED || out->is_paid_elsewhere);
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
@@ -134,6 +135,11 @@ enum sg_err dishonor_store(struct apply *a, struct item_row *item, uint64_t seq)
 {
     uint8_t value[8];
     be64_put(value, seq);
+    if (a->command->level >= LEVEL_STATUS && item->item.kind == ITEM_RETURN &&
+        item->fault != ITEM_FAULT_NONE && !item->is_accepted && item->dishonored_by == 0) {
+        money_count(&a->counters.returned_apart, item->item.side, item->item.amount);
+        item->is_counted_apart = true;
+    }
     item->dishonored_by = seq;
     enum sg_err err = items_put(a, item);
     err = err == SG_OK ? note_with_payment(a, item, seq) : err;

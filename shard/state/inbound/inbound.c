@@ -6,6 +6,7 @@
 #include "proto/base/fault.h"
 #include "shard/state/families.h"
 #include "shard/state/rows/effect.h"
+#include "shard/state/open/reports.h"
 
 CHECK_STATIC(INBOUND_PIECE_BYTES < ENTRY_SIZE_MAX_BYTES / 2, "a piece is one entry");
 CHECK_STATIC(INBOUND_SIZE_MAX_BYTES <= INBOUND_KEPT_MAX_BYTES / 2, "the largest file finds room");
@@ -112,6 +113,9 @@ static enum sg_err tell_failed(struct apply *a, const struct inbound_row *f)
                     EVENT_FIELDS(event_number("number", f->number), event_span("reason", f->reason)));
     const char *text = arena_printf(a->arena, "inbound file %" PRIu64 " can't be taken: " SPAN_FMT, f->number,
                                     SPAN_ARG(f->reason));
+    if (err == SG_OK && a->command->level >= LEVEL_STATUS) {
+        err = report_put(a, OPEN_INBOUND, f->number, (struct money){.count = 1}, f->reason);
+    }
     return err == SG_OK ? alert(a, f, text) : err;
 }
 

@@ -152,14 +152,15 @@ static enum sg_err returned(struct matching *m, const struct command_item *i, ui
         rates_returned(a, &m->rates, t, i->reason);
     }
     m->has_changed = true;
-    const struct event_field fields[] = {event_span("code", i->reason),
-                                         event_text("reason", ach_reason_text_at(i->reason, m->a->command->level)),
-                                         event_text("side", side_name(t->side)),
-                                         event_cents("amount", t->amount),
-                                         event_text("settled", day_text(i->day, day)),
-                                         event_number("item", number),
-                                         event_number("inbound", m->inbound),
-                                         apply_traced(a, row)};
+    const struct event_field fields[] = {
+        event_span("code", i->reason),
+        event_text("reason", ach_reason_text_at(i->reason, m->a->command->level)),
+        event_text("side", side_name(t->side)),
+        event_cents("amount", t->amount),
+        event_text("settled", day_text(i->day, day)),
+        event_number("item", number),
+        event_number("inbound", m->inbound),
+        apply_traced(a, row)};
     const size_t count = sizeof fields / sizeof fields[0];
     enum sg_err err = store_put_transfer(a->rows, row, &a->scratch);
     err = err == SG_OK ? receiver_shut(a, &m->settings, row, i->reason, number) : err;
@@ -186,11 +187,12 @@ static enum sg_err changed(struct matching *m, const struct command_item *i, uin
     enum sg_err err = store_put_transfer(a->rows, row, &a->scratch);
     return err != SG_OK
                ? err
-               : apply_event(a, EVENT_TRANSFER_CHANGED, t->id,
-                             EVENT_FIELDS(event_span("code", i->reason),
-                                          event_text("reason", ach_reason_text_at(i->reason, m->a->command->level)),
-                                          event_number("item", number), event_number("inbound", m->inbound),
-                                          apply_traced(a, row)));
+               : apply_event(
+                     a, EVENT_TRANSFER_CHANGED, t->id,
+                     EVENT_FIELDS(event_span("code", i->reason),
+                                  event_text("reason", ach_reason_text_at(i->reason, m->a->command->level)),
+                                  event_number("item", number), event_number("inbound", m->inbound),
+                                  apply_traced(a, row)));
 }
 
 /* Of a whole file that the bank tells once more people hear once. */
@@ -214,10 +216,13 @@ static enum sg_err reconciled(struct matching *m, struct transfer_row *row)
                                     event_number("inbound", m->inbound)));
 }
 
-static enum sg_err contested(struct matching *m, struct transfer_row *row)
+static enum sg_err contested(struct matching *m, const struct command_item *i, struct transfer_row *row)
 {
     if (m->a->command->level < LEVEL_STATUS) {
         return SG_OK;
+    }
+    if (!row->is_contested && row->dishonored_by != 0) {
+        money_count(&m->a->counters.returned_apart, i->side, i->amount);
     }
     row->is_contested = true;
     return store_put_transfer(m->a->rows, row, &m->a->scratch);
@@ -245,7 +250,7 @@ static enum sg_err act(struct matching *m, const struct command_item *i, uint64_
         return reconciled(m, row);
     case ITEM_CONTESTED:
         *fault = ITEM_FAULT_PERSON;
-        return contested(m, row);
+        return contested(m, i, row);
     case ITEM_DISHONORED:
     case ITEM_CHANGE_REFUSED:
     case ITEM_PASSED:

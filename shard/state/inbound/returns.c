@@ -9,6 +9,8 @@
 #include "shard/state/inbound/match.h"
 #include "shard/state/transfers/receiver.h"
 #include "shard/state/transfers/noc.h"
+#include "shard/state/rows/counters.h"
+#include "shard/state/rows/file_money.h"
 
 /* --- One item ------------------------------------------------------------------------------------- */
 
@@ -37,9 +39,11 @@ const char *item_advice(const struct item_row *item)
     if (item->item.kind == ITEM_CHANGE && item->fault == ITEM_FAULT_UNREADABLE) {
         return "ask the bank or the receiver for the correct data, and use them in the next payment";
     }
-    if (span_is(item->item.reason, "R90") && (item->fault == ITEM_FAULT_LATE || item->fault == ITEM_FAULT_REVERSED ||
-                                              item->fault == ITEM_FAULT_AGAIN)) {
-        return "this is a sanctions return: take it to your compliance officer and the bank before you resolve it";
+    if (span_is(item->item.reason, "R90") &&
+        (item->fault == ITEM_FAULT_LATE || item->fault == ITEM_FAULT_REVERSED ||
+         item->fault == ITEM_FAULT_AGAIN)) {
+        return "this is a sanctions return: take it to your compliance officer and the bank before you "
+               "resolve it";
     }
     bool can_be_accepted =
         item->item.kind == ITEM_RETURN || item->item.kind == ITEM_CHANGE || item->item.kind == ITEM_ENTRY;
@@ -65,7 +69,8 @@ const char *item_advice(const struct item_row *item)
         return "send it back within five banking days ('returns dishonor --as R68'), or resolve it "
                "with --as accepted";
     case ITEM_FAULT_NOT_SENT:
-        return "the bank has this payment: resolve its file as uploaded ('files show'), then this with "
+        return "the bank has this payment: run 'files resolve F --as uploaded' on its file, then resolve "
+               "this with "
                "--as accepted";
     case ITEM_FAULT_REVERSED:
         return "if the reversal was paid, send the return back ('returns dishonor --as R62'), else "
@@ -236,6 +241,12 @@ static enum sg_err decide(struct apply *a, struct item_row *row)
     row->decided_by = apply_text(a, c->by, CALLER_SIZE - 1);
     row->decided_why = apply_text(a, c->decide.reason, REASON_SIZE_MAX);
     row->is_accepted = c->decide.is_accepted;
+    if (row->is_accepted && row->is_counted_apart) { /* It counts as its payment's return now. */
+        struct money one = {.count = 0};
+        money_count(&one, row->item.side, row->item.amount);
+        a->counters.returned_apart = money_minus(a->counters.returned_apart, one);
+        row->is_counted_apart = false;
+    }
     CHECK(a->counters.exceptions_count > 0);
     a->counters.exceptions_count--;
     enum sg_err err = items_put(a, row);

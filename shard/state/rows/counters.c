@@ -98,6 +98,23 @@ void counters_abandon(struct counters_row *c, const struct file_totals *totals)
     c->abandoned.credit.n += totals->credit.n;
 }
 
+void counters_revive(struct counters_row *c, const struct file_totals *totals)
+{
+    CHECK(c->abandoned.count >= totals->entries);
+    CHECK(c->abandoned.debit.n >= totals->debit.n);
+    CHECK(c->abandoned.credit.n >= totals->credit.n);
+    c->sealed_count += totals->entries;
+    c->sealed_debit.n += totals->debit.n;
+    c->sealed_credit.n += totals->credit.n;
+    c->cancelled_count -= totals->entries;
+    c->cancelled_debit.n -= totals->debit.n;
+    c->cancelled_credit.n -= totals->credit.n;
+    c->abandoned.count -= totals->entries;
+    c->abandoned.debit.n -= totals->debit.n;
+    c->abandoned.credit.n -= totals->credit.n;
+    c->revived_count++;
+}
+
 void money_count(struct money *m, enum side side, struct cents amount)
 {
     bucket_add((struct bucket){&m->count, side == SIDE_DEBIT ? &m->debit : &m->credit}, amount);

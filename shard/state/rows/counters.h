@@ -13,6 +13,8 @@ void counters_move(struct counters_row *c, enum transfer_state from, enum transf
                    struct cents amount);
 /* All payments of a file leave it, cancelled; totals are the sums over them. CHECKs that they were there. */
 void counters_abandon(struct counters_row *c, const struct file_totals *totals);
+/* Undo counters_abandon(). */
+void counters_revive(struct counters_row *c, const struct file_totals *totals);
 /* The row of one that is counted there, SEALED or CANCELLED, is removed: it still counts. */
 void counters_remove(struct counters_row *c, enum transfer_state state, enum side side, struct cents amount);
 /* One of those SEALED came back: it stays where it is, and counts apart. */

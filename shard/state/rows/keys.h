@@ -25,7 +25,7 @@
  *   0x13   file(8)                    encrypted_row: the file as it goes to the bank
  *   0x14   file(8) bytes before(8)    a piece of that
  *   0x15   quarter of an hour(8)      ledger_row: the money before it began
- *   0x16   file(8)                    time(8): it was removed after its retention
+ *   0x16   file(8)                    time(8): it was removed after its retention; from level 3 on also state(1) answer(1)
  *   0x17   seq(8)                     empty: the transfer is held, or quarantined
  *   0x18   index of SUSPEND(8)        hold_row
  *   0x19   size(1) originator day(4)  debit(8) credit(8): cents accepted of it up to the end of that day; or, of one
@@ -33,9 +33,9 @@
  *   0x1a   receiver's print, 17 bytes of an account: known(1) day(4) payments of that day(4); of a person: his
  *          account's print (proto/receiver.h). With an originator behind the print of an account: id of its newest prenote
  *   0x1b   file(8)                    index(8) of the entry that abandoned it: its members are cancelled, though
- *                                     their rows say that they are in it
+ *                                     their rows say that they are in it. A second index(8): it was recorded as delivered after all
  *   0x1c   name                       hook_row: how far a receiver of events is
- *   0x1d   tag(16) of a transfer id  cancelled(1) file(8): it was removed after its retention; for ever (tag.h)
+ *   0x1d   tag(16) of a transfer id  cancelled(1) file(8), from level 3 on status(1): it was removed after its retention; for ever (tag.h)
  *   0x1e   time(8) seq(8)             empty: the hold of this transfer ends by itself then
  *   0x28   stream                     count(8) debit(8) credit(8): what was accepted for it and is pending
  *   0x30   number(8)                  inbound_row: a file that came from the bank
@@ -60,6 +60,13 @@
  *                                     its unit(8), and the id of the file that it repeats, if any; for ever (duplicate.h)
  *   0x51   -                          empty: there are rows 0x1a with a whole print, which hold the number(8) of a NOC (noc.h)
  *   0x52   seq(8)                     the balanced NACHA batch that starts with this payment; for ever (unit.h)
+ *   0x58   file(8)                    empty: its row has the cause of an open item
+ *   0x59   file(8)                    empty: it is at the bank, and has effective entry dates to announce
+ *   0x5a   kind(1) number(7)          an open item that no other row shows (open/reports.h)
+ *   0x5b   kind(1) number(7)          version(8) of an open item that was announced, and acknowledged(1)
+ *   0x5c   seq(8)                     empty: it is a reversal, retry or correction, or waits for a prenote
+ *   0x5d   seq(8)                     version(8) of the settings that accepted the payments up to this one
+ *   0x5e   -                          the newest bulk release (holds/bulk.c)
  *
  * A day is its number with the top bit turned, which sorts days before 1970 first. */
 #ifndef SHARD_STATE_ROWS_KEYS_H
@@ -118,7 +125,14 @@ enum state_table {
     TABLE_LINKS,
     TABLE_BATCHES = 0x50,
     TABLE_HAS_NOCS,
-    TABLE_UNITS
+    TABLE_UNITS,
+    TABLE_FILE_ITEMS = 0x58,
+    TABLE_SETTLING,
+    TABLE_REPORTS,
+    TABLE_NOTICES,
+    TABLE_FOLLOW_UPS,
+    TABLE_ACCEPTED_UNDER,
+    TABLE_BULK
 };
 
 #define STATE_KEY_SIZE (1 + FILE_NAME_SIZE_MAX)

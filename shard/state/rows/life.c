@@ -22,13 +22,14 @@ static const unsigned window_next[WINDOW_STATES] = {
 
 static const unsigned file_next[FILE_STATES] = {
     [FILE_SEALED] = BIT(FILE_CLAIMED) | BIT(FILE_HOLD) | BIT(FILE_ABANDONED),
-    [FILE_CLAIMED] = BIT(FILE_CLAIMED) | BIT(FILE_STAGED) | BIT(FILE_HOLD) | BIT(FILE_ABANDONED),
+    [FILE_CLAIMED] =
+        BIT(FILE_SEALED) | BIT(FILE_CLAIMED) | BIT(FILE_STAGED) | BIT(FILE_HOLD) | BIT(FILE_ABANDONED),
     [FILE_STAGED] = BIT(FILE_UPLOADED) | BIT(FILE_SEALED) | BIT(FILE_HOLD) | BIT(FILE_ABANDONED),
     /* Only an operator; by STAGED when a staged copy must be taken back first, by SEALED
      * when its window was on hold and nothing was begun. */
     [FILE_HOLD] = BIT(FILE_UPLOADED) | BIT(FILE_ABANDONED) | BIT(FILE_STAGED) | BIT(FILE_SEALED),
-    [FILE_UPLOADED] = BIT(FILE_SEALED), /* Only an operator, with the bank's word that it has nothing. */
-    [FILE_ABANDONED] = 0,
+    [FILE_UPLOADED] = BIT(FILE_SEALED),    /* Only an operator, with the bank's word that it has nothing. */
+    [FILE_ABANDONED] = BIT(FILE_UPLOADED), /* Only an operator, who has delivered it by hand. */
 };
 
 CHECK_STATIC(TRANSFER_STATES <= 32, "transfer_next[] holds 32 bits");
@@ -56,15 +57,22 @@ bool file_can_move(const struct file_row *f, enum file_state next)
     return (file_next[f->state] & BIT(next)) != 0;
 }
 
+bool file_is_fenced(const struct file_row *f)
+{
+    return (f->taken_ms != 0 && !FAULT_BUG("taken-unfenced")) || (f->is_stopped && !f->cancel_wanted);
+}
+
 bool file_waits(const struct file_row *f)
 {
-    return f->waits_for != 0 && !FAULT_BUG("totals-too-early");
+    return (f->waits_for != 0 && !FAULT_BUG("totals-too-early")) || file_is_fenced(f);
 }
 
 void file_move(struct file_row *f, enum file_state next)
 {
     CHECK(file_can_move(f, next));
     f->state = next;
+    f->is_withdrawn = f->is_withdrawn && next == FILE_ABANDONED; /* The withdrawal came too late. */
+    f->is_stopped = f->is_stopped && next == FILE_SEALED;
     CHECK_IMPLIES(next == FILE_CLAIMED, f->attempt != 0);
     CHECK_IMPLIES(next == FILE_CLAIMED, !f->cancel_wanted);
     CHECK_IMPLIES(next == FILE_STAGED, f->staged_attempt == f->attempt);

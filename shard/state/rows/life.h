@@ -29,4 +29,7 @@ bool file_can_move(const struct file_row *f, enum file_state next);
 /* Must its partner go first? */
 bool file_waits(const struct file_row *f);
 
+/* May no leader claim, stage or push it? It is taken for delivery by hand, or is to be withdrawn. */
+bool file_is_fenced(const struct file_row *f);
+
 #endif

@@ -4,6 +4,7 @@
 
 #include "proto/base/fault.h"
 #include "shard/ach/rules/stream.h"
+#include "shard/state/rows/file_money.h"
 
 /* --- Index entries ----------------------------------------------------------- */
 
@@ -159,24 +160,26 @@ static bool has_file(const struct counters_row *c, uint64_t file)
 
 /* --- Transfers ------------------------------------------------------------------- */
 
-/* The row of one that went into a file stays as it is when that is abandoned: the file's own says so for all
- * of them, from one entry of the log on. */
+/* A payment's row stays as it is when its file is abandoned, or recorded as delivered after that. The file's own row says so
+ * for all its payments, from one entry of the log on. */
 static enum sg_err follow_file(struct rows *r, struct transfer_row *t)
 {
     struct state_key key = key_number(TABLE_ABANDONED, t->file);
     struct span value;
-    if (t->state != TRANSFER_SEALED || FAULT_BUG("abandoned-in-file")) {
+    if (t->file == 0 || FAULT_BUG("abandoned-in-file")) {
         return SG_OK;
     }
     enum sg_err err = rows_get(r, key_span(&key), &value);
     if (err != SG_OK) {
         return err == SG_NOTFOUND ? SG_OK : err;
     }
-    if (value.n != 8) {
+    if (value.n != 8 && value.n != 16) {
         return store_corrupt(r, &key, "no index of an abandoned file");
     }
-    t->state = TRANSFER_CANCELLED;
-    t->cancelled_index = be64_get(value.p);
+    bool is_revived = value.n == 16;
+    t->state = is_revived ? TRANSFER_SEALED : TRANSFER_CANCELLED;
+    t->cancelled_index = is_revived ? 0 : be64_get(value.p);
+    t->is_paid_elsewhere = t->is_paid_elsewhere && !is_revived;
     return SG_OK;
 }
 
@@ -390,12 +393,30 @@ enum sg_err store_get_file(struct rows *r, uint64_t file, struct arena *a, struc
     return err == SG_OK ? store_file_of(r, file, value, a, out) : err;
 }
 
+enum sg_err store_index(struct rows *r, struct state_key key, bool is_wanted)
+{
+    bool is_there = false;
+    enum sg_err err = store_has(r, key, &is_there);
+    if (err != SG_OK || is_there == is_wanted) {
+        return err;
+    }
+    return is_wanted ? store_mark(r, key, SPAN_NONE) : store_unmark(r, key);
+}
+
 enum sg_err store_put_file(struct rows *r, const struct file_row *row)
 {
     struct state_key key = key_number(TABLE_FILES, row->seal.file);
     struct bytes value = BYTES_NONE;
+    struct money money;
     file_row_encode(row, &value);
-    return put_and_release(r, &key, &value);
+    enum sg_err err = put_and_release(r, &key, &value);
+    if (err != SG_OK || r->level < LEVEL_STATUS) {
+        return err;
+    }
+    err = store_index(r, key_number(TABLE_FILE_ITEMS, row->seal.file),
+                      file_open_item(row, &money) != OPEN_NONE);
+    return err == SG_OK ? store_index(r, key_number(TABLE_SETTLING, row->seal.file), file_is_settling(row))
+                        : err;
 }
 
 enum sg_err state_file_removed(struct rows *r, uint64_t file, int64_t *time_ms)
@@ -403,10 +424,21 @@ enum sg_err state_file_removed(struct rows *r, uint64_t file, int64_t *time_ms)
     struct state_key key = key_number(TABLE_REMOVED, file);
     struct span value;
     enum sg_err err = rows_get(r, key_span(&key), &value);
-    if (err == SG_OK && value.n != 8) {
+    if (err == SG_OK && value.n != 8 && value.n != REMOVED_FILE_SIZE) {
         return store_corrupt(r, &key, "no time of a removed file");
     }
     *time_ms = err == SG_OK ? (int64_t)be64_get(value.p) : 0;
+    return err;
+}
+
+enum sg_err store_get_removed_file(struct rows *r, uint64_t file, struct file_row *out)
+{
+    struct state_key key = key_number(TABLE_REMOVED, file);
+    struct span value;
+    enum sg_err err = rows_get(r, key_span(&key), &value);
+    bool has_end = err == SG_OK && value.n == REMOVED_FILE_SIZE;
+    *out = (struct file_row){.state = has_end ? (enum file_state)value.p[8] : FILE_UPLOADED,
+                             .answer = has_end ? (enum file_answer)value.p[9] : FILE_ANSWER_NONE};
     return err;
 }
 

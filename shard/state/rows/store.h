@@ -64,6 +64,10 @@ MUST_USE enum sg_err store_put_window(struct rows *r, const struct window_row *r
 
 /* SG_NOTFOUND: there never was one, or it was removed (state_file_removed()). */
 MUST_USE enum sg_err store_get_file(struct rows *r, uint64_t file, struct arena *a, struct file_row *out);
+#define REMOVED_FILE_SIZE 10
+/* Fill in the state and the bank's answer of a file that retention has removed. SG_NOTFOUND: it has not. */
+MUST_USE enum sg_err store_get_removed_file(struct rows *r, uint64_t file, struct file_row *out);
+/* Also keeps the indexes that follow from the row. */
 MUST_USE enum sg_err store_put_file(struct rows *r, const struct file_row *row);
 MUST_USE enum sg_err store_get_members(struct rows *r, uint64_t file, struct arena *a, uint64_t **out,
                                        size_t *count);
@@ -100,6 +104,8 @@ MUST_USE enum sg_err store_put_modifiers(struct rows *r, struct day day, uint64_
 /* An index entry: a key with an empty value, or one that repeats another key. */
 MUST_USE enum sg_err store_mark(struct rows *r, struct state_key key, struct span value);
 MUST_USE enum sg_err store_unmark(struct rows *r, struct state_key key);
+/* Add or remove an empty index entry, unless it is already as wanted. */
+MUST_USE enum sg_err store_index(struct rows *r, struct state_key key, bool is_wanted);
 MUST_USE enum sg_err store_has(struct rows *r, struct state_key key, bool *found);
 
 /* A walk over one table of numbers, from after + 1 on. Release also after an error. No payment may change during a walk over

@@ -16,12 +16,13 @@ static struct state_key key_tag(struct span id)
     return key;
 }
 
-enum sg_err tag_put(struct rows *r, struct span id, const struct transfer_row *row)
+enum sg_err tag_put(struct rows *r, struct span id, const struct transfer_row *row, uint8_t status)
 {
-    uint8_t value[TAG_VALUE_SIZE] = {row->state == TRANSFER_CANCELLED};
+    uint8_t value[TAG_VALUE_SIZE + 1] = {row->state == TRANSFER_CANCELLED};
     CHECK(row->state == TRANSFER_SEALED || row->state == TRANSFER_CANCELLED);
     be64_put(value + 1, row->file);
-    return store_mark(r, key_tag(id), span_of(value, sizeof value));
+    value[TAG_VALUE_SIZE] = status;
+    return store_mark(r, key_tag(id), span_of(value, status != 0 ? sizeof value : TAG_VALUE_SIZE));
 }
 
 enum sg_err tag_get(struct rows *r, struct span id, struct removed_transfer *out)
@@ -32,10 +33,11 @@ enum sg_err tag_get(struct rows *r, struct span id, struct removed_transfer *out
     if (err != SG_OK) {
         return err;
     }
-    if (value.n != TAG_VALUE_SIZE || value.p[0] > 1) {
+    if ((value.n != TAG_VALUE_SIZE && value.n != TAG_VALUE_SIZE + 1) || value.p[0] > 1) {
         return store_corrupt(r, &key, "no tag of a removed transfer");
     }
     *out = (struct removed_transfer){.state = value.p[0] != 0 ? TRANSFER_CANCELLED : TRANSFER_SEALED,
-                                     .file = be64_get(value.p + 1)};
+                                     .file = be64_get(value.p + 1),
+                                     .status = value.n > TAG_VALUE_SIZE ? value.p[TAG_VALUE_SIZE] : 0};
     return SG_OK;
 }

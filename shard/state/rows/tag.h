@@ -10,8 +10,8 @@
 
 #include "shard/state/state.h"
 
-/* row has ended: it is sealed or cancelled. Errors of store_mark(). */
-MUST_USE enum sg_err tag_put(struct rows *r, struct span id, const struct transfer_row *row);
+/* row has ended: it is sealed or cancelled. status: as in struct removed_transfer. Errors of store_mark(). */
+MUST_USE enum sg_err tag_put(struct rows *r, struct span id, const struct transfer_row *row, uint8_t status);
 /* SG_NOTFOUND: no payment of this id was removed. SG_CORRUPT, SG_IO. */
 MUST_USE enum sg_err tag_get(struct rows *r, struct span id, struct removed_transfer *out);
 

@@ -196,6 +196,25 @@ static const char *resend_refusal(const struct payment_facts *f, enum payment_st
                : NULL;
 }
 
+static const char *record_delivery_refusal(const struct payment_facts *f, enum payment_status s,
+                                           struct arena *a)
+{
+    (void)a;
+    return s == PAYMENT_SENDING && !f->file.is_taken && !f->file.is_never_uploaded
+               ? "it may still be uploaded. To deliver it by hand, fence it first with 'shardgate files take'"
+               : NULL;
+}
+
+static const char *paid_elsewhere_refusal(const struct payment_facts *f, enum payment_status s,
+                                          struct arena *a)
+{
+    (void)s;
+    (void)a;
+    return f->state == TRANSFER_SEALED
+               ? "it is in a file. Record what the bank has with 'shardgate files resolve' or 'files answer'"
+               : NULL;
+}
+
 const struct action_rule action_rules[ACTIONS] = {
     [ACTION_REVERSE] =
         {"reverse", AT_BANK,
@@ -237,15 +256,30 @@ const struct action_rule action_rules[ACTIONS] = {
     [ACTION_FOLLOW_PRENOTE] =
         {"send a payment that waits for it as a prenote", AT_BANK,
          "Its return period has ended. With `prenote_wait: 1`, it is enough that it is in a file.", NULL},
+    [ACTION_CANCEL_REJECTED] = {"cancel it although it is in a file", IN(REJECTED),
+                                "That ends requeue and resend for it.", NULL},
+    [ACTION_TAKE] = {"take its file for delivery by hand", IN(SENDING), "A staged copy is withdrawn first.",
+                     NULL},
+    [ACTION_RECORD_DELIVERY] = {"record that its file was delivered",
+                                IN(SENDING) | IN(HELD) | IN(UNKNOWN) | IN(CANCELLED),
+                                "The file is taken, on hold or canceled, or its stream uploads nothing.",
+                                record_delivery_refusal},
+    [ACTION_PAID_ELSEWHERE] = {"record it as paid elsewhere", IN(HELD) | IN(UNKNOWN) | IN(CANCELLED),
+                               "It is in no file, or its file was canceled.", paid_elsewhere_refusal},
 };
 
 static const char *unknown_advice(const struct payment_facts *f)
 {
+    if (f->is_restored) {
+        return "A restore has held it. Ask the bank, then use 'shardgate transfers release' or 'transfers "
+               "mark-paid'";
+    }
     if (f->is_former_file_accepted) {
-        return transfer_waits(f->state) ? "The bank now has the file that it was requeued from. Cancel it if "
-                                          "that was paid; if not, use 'shardgate files answer'"
-                                        : "The bank also has the file that it was requeued from. Ask the "
-                                          "bank, and reverse it if it was paid twice";
+        return f->state != TRANSFER_SEALED
+                   ? "The bank now has the file that it was requeued from. If that was paid, use "
+                     "'shardgate transfers mark-paid'; if not, use 'shardgate files answer'"
+                   : "The bank also has the file that it was requeued from. Ask the "
+                     "bank, and reverse it if it was paid twice";
     }
     if (f->has_return_exception) {
         return "An exception says that it was returned. Resolve that first ('shardgate exceptions list')";
@@ -254,7 +288,8 @@ static const char *unknown_advice(const struct payment_facts *f)
         return "Record what the bank has with 'shardgate files resolve'";
     }
     return f->file.state == FILE_ABANDONED
-               ? "Its file was abandoned, and the bank says that it has it. Ask the bank"
+               ? "Its file was canceled, and the bank has it. Record that with 'shardgate files resolve --as "
+                 "uploaded'"
                : "Ask the bank, and record its answer with 'shardgate files answer'";
 }
 
@@ -276,7 +311,10 @@ static const char *advice(enum payment_action action, const struct payment_facts
     if (action == ACTION_REVERSE && (s == PAYMENT_SENDING || s == PAYMENT_HELD)) {
         return "Stop the file instead with 'shardgate files cancel'";
     }
-    if (action == ACTION_RESEND && s == PAYMENT_HELD) {
+    if (action == ACTION_PAID_ELSEWHERE && s == PAYMENT_SCHEDULED) {
+        return "Hold it first with 'shardgate transfers hold'";
+    }
+    if ((action == ACTION_RESEND || action == ACTION_TAKE) && s == PAYMENT_HELD) {
         return "Its window is on hold: 'shardgate windows release' sends it";
     }
     return action == ACTION_REQUEUE && (s == PAYMENT_SENT || s == PAYMENT_SETTLED) &&

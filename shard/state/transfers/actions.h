@@ -17,6 +17,10 @@ enum payment_action {
     ACTION_RECORD_ACCEPTED,
     ACTION_RECORD_REJECTED,
     ACTION_FOLLOW_PRENOTE, /* The status is that of the prenote. */
+    ACTION_CANCEL_REJECTED,
+    ACTION_TAKE,
+    ACTION_RECORD_DELIVERY,
+    ACTION_PAID_ELSEWHERE,
     ACTIONS
 };
 

@@ -10,6 +10,10 @@
 #include "shard/state/files/seal.h"
 #include "shard/state/transfers/waiting.h"
 #include "shard/state/transfers/unit.h"
+#include "shard/state/open/reports.h"
+#include "shard/state/files/requeue.h"
+#include "shard/state/transfers/facts.h"
+#include "shard/state/transfers/decide.h"
 
 #define WHY_SIZE 256
 
@@ -164,6 +168,9 @@ static enum sg_err refuse_unknown(struct apply *a, struct span id)
  * alone was refused. Who cancels the file means all of it. */
 static enum sg_err cancel_cancelled(struct apply *a, struct transfer_row *row)
 {
+    if (row->is_paid_elsewhere) {
+        return apply_refuse(a, SG_CONFLICT, "too late: it is recorded as paid elsewhere");
+    }
     if (!row->refused || !ach_intake_is_payment(a->command->cancel.id)) {
         return apply_same(a, "cancelled already, at log index %llu",
                           (unsigned long long)row->cancelled_index);
@@ -175,6 +182,22 @@ static enum sg_err cancel_cancelled(struct apply *a, struct transfer_row *row)
     return err == SG_OK ? apply_event(a, EVENT_TRANSFER_CANCELLED, a->command->cancel.id,
                                       EVENT_FIELDS(event_span("reason", reason), apply_traced(a, row)))
                         : err;
+}
+
+/* A payment that the bank has rejected leaves its file, so that no requeue or resend sends it. */
+static enum sg_err cancel_sealed(struct apply *a, struct transfer_row *row)
+{
+    const char *why = "";
+    bool can_ask = a->command->level >= LEVEL_STATUS && row->file > a->counters.removed_file;
+    enum sg_err err = can_ask ? facts_refuse(a, ACTION_CANCEL_REJECTED, row, &why) : SG_OK;
+    if (err != SG_OK || why != NULL) {
+        return err != SG_OK ? err : refuse_sealed(a, row);
+    }
+    struct state_key key = key_number(TABLE_TRANSFERS, row->seq);
+    err = requeue_rejected(a, row);
+    err =
+        err == SG_OK ? store_must(a->rows, &key, store_get_transfer(a->rows, row->seq, a->arena, row)) : err;
+    return err == SG_OK ? cancel_waiting(a, row) : err;
 }
 
 enum sg_err apply_cancel(struct apply *a)
@@ -194,7 +217,7 @@ enum sg_err apply_cancel(struct apply *a)
     case TRANSFER_QUARANTINED:
         return cancel_waiting(a, &row);
     case TRANSFER_SEALED:
-        return FAULT_BUG("cancel-in-file") ? judge_pending(a, &row) : refuse_sealed(a, &row);
+        return FAULT_BUG("cancel-in-file") ? judge_pending(a, &row) : cancel_sealed(a, &row);
     case TRANSFER_CANCELLED:
         return cancel_cancelled(a, &row);
     case TRANSFER_STATES:
@@ -344,6 +367,81 @@ static enum sg_err refuse_unfit(struct apply *a, const struct transfer_row *row,
                               why);
 }
 
+enum sg_err decide_release(struct apply *a, struct transfer_row *row, struct span id, struct span reason)
+{
+    bool was_held = row->state == TRANSFER_HELD;
+    bool is_answer = a->command->kind == COMMAND_SCREEN && a->command->screen.is_answer;
+    bool overrides = a->command->level >= LEVEL_STATUS && !is_answer && transfer_awaits_screening(row);
+    row->released_index = a->index;
+    row->is_unscreened = false;
+    enum sg_err err = move(a, row, TRANSFER_PENDING);
+    err = err == SG_OK && was_held ? receiver_decided(a, row, true) : err;
+    if (overrides) {
+        a->result.reason = span_str("this release overrides screening: the service has not answered");
+    }
+    return err != SG_OK
+               ? err
+               : apply_event(a, EVENT_TRANSFER_RELEASED, id,
+                             EVENT_FIELDS(event_span("reason", reason), event_span("by", a->command->by),
+                                          event_number(overrides ? "unscreened" : "", 1),
+                                          apply_traced(a, row)));
+}
+
+enum sg_err decide_paid(struct apply *a, struct transfer_row *row, const struct transfer *t,
+                        struct span reason)
+{
+    struct file_row f;
+    struct state_key key = key_number(TABLE_FILES, row->file);
+    bool has_file = row->file > a->counters.removed_file;
+    enum sg_err err =
+        has_file ? store_must(a->rows, &key, store_get_file(a->rows, row->file, a->arena, &f)) : SG_OK;
+    if (err == SG_OK && has_file) {
+        money_count(&f.paid_elsewhere, t->side, t->amount);
+        err = store_put_file(a->rows, &f);
+    }
+    if (err != SG_OK) {
+        return err;
+    }
+    money_count(&a->counters.paid_elsewhere, t->side, t->amount);
+    row->is_paid_elsewhere = true;
+    row->refused = false;
+    row->held_why = reason;
+    if (row->state == TRANSFER_CANCELLED) {
+        err = store_put_transfer(a->rows, row, &a->scratch);
+    } else {
+        row->cancelled_index = a->index;
+        err = move(a, row, TRANSFER_CANCELLED);
+    }
+    return err != SG_OK ? err
+                        : apply_event(a, EVENT_TRANSFER_PAID_ELSEWHERE, t->id,
+                                      EVENT_FIELDS(event_span("reason", reason),
+                                                   event_span("by", a->command->by), apply_traced(a, row)));
+}
+
+static enum sg_err record_paid(struct apply *a, struct transfer_row *row, struct span reason)
+{
+    struct transfer t;
+    const char *why = NULL;
+    bool is_taken = false;
+    if (a->command->level < LEVEL_STATUS) {
+        return apply_refuse(a, SG_INVALID, "recording a payment as paid needs format level %u", LEVEL_STATUS);
+    }
+    if (row->is_paid_elsewhere) {
+        return apply_same(a, "it is already recorded as paid elsewhere");
+    }
+    enum sg_err err = facts_refuse(a, ACTION_PAID_ELSEWHERE, row, &why);
+    if (err == SG_OK && why != NULL) {
+        return apply_refuse(a, SG_CONFLICT, "cannot record it as paid elsewhere: %s", why);
+    }
+    err = err == SG_OK && row->state == TRANSFER_PENDING ? refuse_taken(a, row, &is_taken) : err;
+    err = err == SG_OK ? store_content(a->rows, row, a->arena, &t) : err;
+    if (err != SG_OK || is_taken) {
+        return err;
+    }
+    money_count(&a->result.money, t.side, t.amount);
+    return decide_paid(a, row, &t, reason);
+}
+
 static enum sg_err release(struct apply *a, struct transfer_row *row, struct span reason)
 {
     bool is_screened = row->state == TRANSFER_HELD;
@@ -355,13 +453,7 @@ static enum sg_err release(struct apply *a, struct transfer_row *row, struct spa
     if (err != SG_OK || refused) {
         return err;
     }
-    row->released_index = a->index;
-    err = move(a, row, TRANSFER_PENDING);
-    err = err == SG_OK && is_screened ? receiver_decided(a, row, true) : err;
-    return err != SG_OK ? err
-                        : apply_event(a, EVENT_TRANSFER_RELEASED, a->command->screen.id,
-                                      EVENT_FIELDS(event_span("reason", reason),
-                                                   event_span("by", a->command->by), apply_traced(a, row)));
+    return decide_release(a, row, a->command->screen.id, reason);
 }
 
 static enum sg_err refuse(struct apply *a, struct transfer_row *row, struct span reason)
@@ -397,6 +489,8 @@ static enum sg_err decide_held(struct apply *a, struct transfer_row *row, struct
         return release(a, row, reason);
     case SCREEN_REFUSE:
         return refuse(a, row, reason);
+    case SCREEN_PAID_ELSEWHERE:
+        break;
     }
     check_failed(__FILE__, __LINE__, "a decoded command has a verdict");
 }
@@ -424,6 +518,32 @@ static enum sg_err decide_other(struct apply *a, struct transfer_row *row, struc
                                                  "cancelled or held before");
 }
 
+/* The screening service decides about its own hold. It can refuse a payment that something else holds, but not release it. */
+static enum sg_err take_answer(struct apply *a, struct transfer_row *row, struct span reason)
+{
+    struct transfer t;
+    enum screen_verdict verdict = a->command->screen.verdict;
+    enum sg_err err = store_content(a->rows, row, a->arena, &t);
+    if (err == SG_OK) {
+        err = a->command->screen.is_default ? report_add(a, OPEN_UNSCREENED, &t, SPAN_NONE)
+                                            : report_remove(a, OPEN_SCREENING_DOWN, 0);
+    }
+    row->is_unscreened = false;
+    if (err != SG_OK || transfer_is_screened(row) || verdict == SCREEN_REFUSE) {
+        return err != SG_OK ? err : decide_held(a, row, reason);
+    }
+    if (verdict == SCREEN_HOLD) {
+        const char *both = arena_printf(a->arena, SPAN_FMT "; screening: " SPAN_FMT, SPAN_ARG(row->held_why),
+                                        SPAN_ARG(reason));
+        row->held_again_index = a->index; /* An earlier proposal to release it has not seen this reason. */
+        return keep_held(a, row, apply_text(a, span_str(both), REASON_SIZE_MAX));
+    }
+    err = store_put_transfer(a->rows, row, &a->scratch);
+    return err != SG_OK ? err
+                        : apply_event(a, EVENT_TRANSFER_SCREENED, t.id,
+                                      EVENT_FIELDS(event_span("reason", reason), apply_traced(a, row)));
+}
+
 enum sg_err apply_screen(struct apply *a)
 {
     struct transfer_row row = {.seq = 0};
@@ -438,8 +558,14 @@ enum sg_err apply_screen(struct apply *a)
     if (err != SG_OK) {
         return err;
     }
-    if (a->command->screen.is_answer && !transfer_is_screened(&row)) {
+    if (a->command->screen.verdict == SCREEN_PAID_ELSEWHERE) {
+        return record_paid(a, &row, reason);
+    }
+    if (a->command->screen.is_answer && !transfer_awaits_screening(&row)) {
         return apply_refuse(a, SG_CONFLICT, "it does not wait for this answer any more");
+    }
+    if (a->command->screen.is_answer && (a->command->level >= LEVEL_STATUS || row.is_unscreened)) {
+        return take_answer(a, &row, reason);
     }
     return transfer_is_kept(row.state) ? decide_held(a, &row, reason) : decide_other(a, &row, reason);
 }

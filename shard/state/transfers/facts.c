@@ -3,6 +3,7 @@
 #include "shard/ach/calendar/calendar.h"
 #include "shard/state/inbound/returns.h"
 #include "proto/level.h"
+#include "shard/state/holds/restored.h"
 
 #define DAY_MS 86400000
 
@@ -26,6 +27,7 @@ static struct file_facts file_facts_of(const struct file_row *f)
     return (struct file_facts){.state = f->state,
                                .answer = f->answer,
                                .is_never_uploaded = f->stays,
+                               .is_taken = f->taken_ms != 0,
                                .was_attempted = f->attempts_count > 0,
                                .is_answer_ambiguous = f->resent.n > 0 && f->answer_inbound != 0,
                                .is_confirmed = f->state == FILE_UPLOADED && f->confirmed_ms != 0 &&
@@ -43,6 +45,8 @@ struct payment_facts facts_of_member(const struct fact_reader *r, const struct f
         .state = row->state,
         .file = file_facts_of(f),
         .answer = row->answer,
+        .is_restored = transfer_restore_note(row) != RESTORE_NONE,
+        .is_paid_elsewhere = row->is_paid_elsewhere,
         .has_noc = row->changed != 0,
         .has_return_exception = row->doubts_count > 0,
         .is_returned = row->returned != 0,
@@ -96,11 +100,9 @@ static enum sg_err read_delivery(const struct fact_reader *r, const struct trans
     struct file_row f = {.state = 0};
     enum sg_err err = row->file == 0 ? SG_OK : store_get_file(r->rows, row->file, r->arena, &f);
     if (err == SG_NOTFOUND) { /* The newest file is still being built, and an old one is being removed. */
-        struct counters_row counters;
-        err = store_get_counters(r->rows, &counters);
-        bool was_uploaded =
-            err == SG_OK && row->file <= counters.removed_file && row->state == TRANSFER_SEALED;
-        f = (struct file_row){.state = was_uploaded ? FILE_UPLOADED : 0};
+        err = store_get_removed_file(r->rows, row->file, &f);
+        f.state = err == SG_OK && row->state == TRANSFER_SEALED ? f.state : 0;
+        err = ok_if_missing(err);
     }
     *out = facts_of_member(r, &f, row);
     return err == SG_OK ? read_former_files(r, row, out) : err;
@@ -193,6 +195,30 @@ enum sg_err facts_of_payment(const struct fact_reader *r, const struct transfer_
     }
     out->reversal = reversal.status;
     out->replacement = replacement.status;
+    return err;
+}
+
+enum sg_err facts_refuse(struct apply *a, enum payment_action action, const struct transfer_row *row,
+                         const char **why)
+{
+    struct settings s = {.version = 0};
+    struct payment_facts facts;
+    const struct fact_reader r = fact_reader_of(a, &s);
+    enum sg_err err = state_settings(a->rows, a->command->level, a->arena, &s);
+    err = err == SG_OK ? facts_of_payment(&r, row, &facts) : err;
+    *why = err == SG_OK ? action_refusal(action, &facts, a->arena) : NULL;
+    return err;
+}
+
+enum sg_err facts_refuse_file(struct apply *a, enum payment_action action, const struct file_row *f,
+                              const char **why)
+{
+    struct settings s = {.version = 0};
+    struct payment_facts facts;
+    const struct fact_reader r = fact_reader_of(a, &s);
+    enum sg_err err = state_settings(a->rows, a->command->level, a->arena, &s);
+    err = err == SG_OK ? facts_of_file(&r, f, &facts) : err;
+    *why = err == SG_OK ? action_refusal(action, &facts, a->arena) : NULL;
     return err;
 }
 

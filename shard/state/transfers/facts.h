@@ -28,6 +28,13 @@ struct payment_facts facts_of_member(const struct fact_reader *r, const struct f
 MUST_USE enum sg_err facts_of_file(const struct fact_reader *r, const struct file_row *f,
                                    struct payment_facts *out);
 
+/* Set *why to the reason that the command may not do this with the payment, or to NULL. SG_CORRUPT, SG_IO. */
+MUST_USE enum sg_err facts_refuse(struct apply *a, enum payment_action action, const struct transfer_row *row,
+                                  const char **why);
+/* The same for all payments of a file. */
+MUST_USE enum sg_err facts_refuse_file(struct apply *a, enum payment_action action, const struct file_row *f,
+                                       const char **why);
+
 /* Set *why to the reason that this return may not be dishonored, or to NULL. SG_CORRUPT, SG_IO. */
 MUST_USE enum sg_err facts_refuse_dishonor(const struct fact_reader *r, const struct item_row *item,
                                            const char **why);

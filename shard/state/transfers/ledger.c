@@ -60,6 +60,8 @@ static struct ledger_row ledger_now(const struct counters_row *c)
         .quarantined = c->quarantined,
         .returned = c->returned,
         .requeued = c->requeued,
+        .paid_elsewhere = c->paid_elsewhere,
+        .returned_apart = c->returned_apart,
     };
 }
 
@@ -110,7 +112,9 @@ enum sg_err ledger_note(struct apply *a, const struct counters_row *before)
     uint64_t quarter = (uint64_t)(a->command->time_ms / QUARTER_MS);
     bool has_moved = c->accepted_count != before->accepted_count || c->sealed_count != before->sealed_count ||
                      c->cancelled_count != before->cancelled_count || c->held.count != before->held.count ||
-                     c->returned.count != before->returned.count;
+                     c->returned.count != before->returned.count ||
+                     c->paid_elsewhere.count != before->paid_elsewhere.count ||
+                     c->returned_apart.count != before->returned_apart.count;
     bool is_open = false;
     enum sg_err err = SG_OK;
     if (state_level(c) < LEVEL_LEDGER || quarter == 0) {
@@ -197,6 +201,7 @@ static void money_add(struct money *m, uint64_t count, struct cents debit, struc
 
 static void note_removed(struct ledger_count *c, const struct counters_row *now)
 {
+    c->revived_count = now->revived_count;
     c->removed_file = now->removed_file;
     c->removed_sealed =
         (struct money){now->removed_sealed_count, now->removed_sealed_debit, now->removed_sealed_credit};
@@ -362,8 +367,8 @@ enum sg_err state_ledger_count(struct rows *r, struct ledger_count *c, unsigned 
 {
     struct counters_row now;
     enum sg_err err = store_get_counters(r, &now);
-    if (err == SG_OK &&
-        (now.removed_file != c->removed_file || now.removed_cancelled_count != c->removed_cancelled.count)) {
+    if (err == SG_OK && (now.revived_count != c->revived_count || now.removed_file != c->removed_file ||
+                         now.removed_cancelled_count != c->removed_cancelled.count)) {
         return SG_BUSY;
     }
     if (err == SG_OK) {

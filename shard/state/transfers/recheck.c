@@ -108,7 +108,7 @@ static enum sg_err recheck_original(const struct fact_reader *r, const struct tr
     bool needs_person = s != PAYMENT_SCHEDULED && s != PAYMENT_HELD && s != PAYMENT_SENDING;
     if (t->after_prenote.n > 0) {
         /* A payment that did not name its prenote does not need one, and a stream that uploads nothing sends none. */
-        bool is_moot = s == PAYMENT_CANCELLED && (row->prenote.n > 0 || f.file.is_never_uploaded);
+        bool is_moot = (s == PAYMENT_CANCELLED && row->prenote.n > 0) || f.file.is_never_uploaded;
         why =
             is_moot || FAULT_BUG("prenote-in-vain") ? NULL : prenote_refusal(r, &original, &f, &needs_person);
     } else if (t->reverses.n > 0) {

@@ -371,7 +371,7 @@ static enum sg_err live_index(struct apply *a, uint64_t seq, uint64_t *index)
         return SG_OK;
     }
     enum sg_err err = store_get_transfer(a->rows, seq, a->arena, &row);
-    *index = err == SG_OK && row.state != TRANSFER_CANCELLED ? row.index : 0;
+    *index = err == SG_OK && (row.state != TRANSFER_CANCELLED || row.is_paid_elsewhere) ? row.index : 0;
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 

@@ -10,7 +10,7 @@ enum sg_err state_screened(struct rows *r, struct page *page, struct arena *a, s
     *count = 0;
     *out = arena_array(a, err == SG_OK ? held : 0, sizeof **out);
     for (size_t i = 0; err == SG_OK && i < held; i++) {
-        if (transfer_is_screened(&rows[i])) {
+        if (transfer_awaits_screening(&rows[i])) {
             struct screened *s = &(*out)[(*count)++];
             *s = (struct screened){
                 .seq = rows[i].seq, .index = rows[i].index, .accepted_ms = rows[i].accepted_ms};

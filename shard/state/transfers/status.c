@@ -33,7 +33,7 @@ bool payment_is_live(enum payment_status s)
 
 static bool has_moved_money(enum payment_status s)
 {
-    return s == PAYMENT_SENT || s == PAYMENT_SETTLED || s == PAYMENT_DISPUTED;
+    return s == PAYMENT_SENT || s == PAYMENT_SETTLED || s == PAYMENT_DISPUTED || s == PAYMENT_PAID_ELSEWHERE;
 }
 
 static bool may_have_moved_money(enum payment_status s)
@@ -46,7 +46,10 @@ static enum payment_status status_outside_file(const struct payment_facts *f)
 {
     bool bank_has_file = f->file.is_forwarded ||
                          (f->file.answer != FILE_ANSWER_NONE && f->file.answer != FILE_ANSWER_REJECTED);
-    if (f->is_former_file_accepted || bank_has_file) {
+    if (f->is_paid_elsewhere) {
+        return PAYMENT_PAID_ELSEWHERE;
+    }
+    if (f->is_former_file_accepted || bank_has_file || f->is_restored) {
         return PAYMENT_UNKNOWN;
     }
     if (f->state == TRANSFER_CANCELLED) {
@@ -57,9 +60,6 @@ static enum payment_status status_outside_file(const struct payment_facts *f)
 
 static enum payment_status status_before_upload(const struct file_facts *file)
 {
-    if (file->is_never_uploaded) {
-        return PAYMENT_CANCELLED;
-    }
     if (file->state == FILE_HOLD) {
         return file->was_attempted ? PAYMENT_UNKNOWN : PAYMENT_HELD;
     }

@@ -8,20 +8,21 @@
 #include "proto/rows.h"
 #include "shard/ach/format/reason.h"
 
-/* X(id, name, has the money moved?, meaning) */
-#define PAYMENT_STATUS_TABLE(X)                                                                \
-    X(SCHEDULED, "scheduled", "not yet", "it waits for its window")                            \
-    X(HELD, "held", "not yet", "it waits for a person, a screening answer or another payment") \
-    X(SENDING, "sending", "not yet", "it is in a file that the bank does not have yet")        \
-    X(CANCELLED, "cancelled", "no", "it never went to the bank, and never will")               \
-    X(REJECTED, "rejected", "no", "the bank rejected it")                                      \
-    X(UNKNOWN, "unknown", "unknown", "the records do not show whether the bank has paid it")   \
-    X(PENDED, "pended", "unknown", "the bank has its file, and has not decided")               \
-    X(SENT, "sent", "assume yes", "the bank has it")                                           \
-    X(SETTLED, "settled", "yes", "the bank has it, and its effective entry date has come")     \
-    X(RETURNED, "returned", "yes, and it came back", "the receiving bank returned it")         \
-    X(DISPUTED, "disputed", "assume yes", "it was returned, and the return was dishonored")    \
-    X(REVERSED, "reversed", "yes, and it was taken back", "a reversal of it has gone to the bank")
+/* X(id, name, has the money moved?, meaning). Numbers are stored: append only. */
+#define PAYMENT_STATUS_TABLE(X)                                                                    \
+    X(SCHEDULED, "scheduled", "not yet", "it waits for its window")                                \
+    X(HELD, "held", "not yet", "it waits for a person, a screening answer or another payment")     \
+    X(SENDING, "sending", "not yet", "it is in a file that the bank does not have yet")            \
+    X(CANCELLED, "cancelled", "no", "it never went to the bank, and never will")                   \
+    X(REJECTED, "rejected", "no", "the bank rejected it")                                          \
+    X(UNKNOWN, "unknown", "unknown", "the records do not show whether the bank has paid it")       \
+    X(PENDED, "pended", "unknown", "the bank has its file, and has not decided")                   \
+    X(SENT, "sent", "assume yes", "the bank has it")                                               \
+    X(SETTLED, "settled", "yes", "the bank has it, and its effective entry date has come")         \
+    X(RETURNED, "returned", "yes, and it came back", "the receiving bank returned it")             \
+    X(DISPUTED, "disputed", "assume yes", "it was returned, and the return was dishonored")        \
+    X(REVERSED, "reversed", "yes, and it was taken back", "a reversal of it has gone to the bank") \
+    X(PAID_ELSEWHERE, "paid_elsewhere", "yes", "an operator recorded that it was paid outside this cluster")
 
 #define PAYMENT_STATUS_ENUM(id, name, moved, meaning) PAYMENT_##id,
 enum payment_status {
@@ -46,6 +47,7 @@ struct file_facts {
     enum file_state state; /* 0: it is in none, or its file is still being built. */
     enum file_answer answer;
     bool is_never_uploaded; /* Its stream has upload: never. */
+    bool is_taken;          /* It is fenced for delivery by hand. */
     bool was_attempted;     /* An upload has begun at least once. */
     bool
         is_answer_ambiguous; /* It was uploaded more than once, and the bank's answer may be about either time. */
@@ -66,6 +68,8 @@ struct payment_facts {
     enum file_answer answer; /* For this entry alone, as an operator recorded it. It outranks the file's. */
     bool is_former_file_accepted; /* It was requeued, and then the bank said that it has the earlier file. */
     bool is_stopped;              /* It is pending, and no file may take it now (recheck.h). */
+    bool is_restored;             /* A restore has held it: the lost cluster may have sent it. */
+    bool is_paid_elsewhere;
     bool has_noc;
     bool has_return_exception; /* An open exception says that it was returned. */
     bool is_returned;

@@ -14,6 +14,7 @@
 #include "shard/ach/import/intake.h"
 #include "shard/ach/calendar/effective.h"
 #include "shard/state/transfers/unit.h"
+#include "shard/state/open/reports.h"
 
 /* What one SUBMIT has done so far. */
 struct state_submission {
@@ -75,6 +76,11 @@ static void answer_unpaid(struct apply *a, const struct fold_row *fold, struct s
 static void answer_held(struct apply *a, struct submit_result *result, struct span why)
 {
     result->held = true;
+    if (a->command->level >= LEVEL_STATUS && span_is(why, HELD_FOR_SCREENING)) {
+        result->reason =
+            span_str("it is being screened, and goes into a file when the screening service accepts it");
+        return;
+    }
     result->reason = span_str(arena_printf(
         a->arena, "it goes into no file until 'shardgate transfers release' lets it go: " SPAN_FMT,
         SPAN_ARG(why)));
@@ -110,6 +116,12 @@ static enum sg_err answer_folded(struct apply *a, const struct fold_row *fold, s
                           ? SG_OK
                           : store_must(a->rows, &key, store_get_transfer(a->rows, fold->seq, a->arena, &row));
     bool is_unknown = false;
+    if (err == SG_OK && row.is_paid_elsewhere) {
+        result->reason =
+            span_str("an operator has recorded that it was paid outside this cluster. Do not pay it again");
+        result->stream = row.stream;
+        return SG_OK;
+    }
     if (err == SG_OK && row.state == TRANSFER_CANCELLED && row.file + row.requeued_index != 0 &&
         a->command->level >= LEVEL_STATUS) {
         err = answer_status(a, &row, result, &is_unknown);
@@ -168,8 +180,12 @@ static enum sg_err answer_too_old(struct apply *a, struct span id, struct submit
     if (err != SG_OK) {
         return err;
     }
+    bool is_plain = was.status == PAYMENT_NONE || was.status == PAYMENT_SENT ||
+                    was.status == PAYMENT_SETTLED || was.status == PAYMENT_CANCELLED;
     const char *fate =
-        was.state == TRANSFER_SEALED
+        !is_plain ? arena_printf(a->arena, "ended with the status %s: %s", payment_status_name(was.status),
+                                 payment_status_meaning(was.status))
+        : was.state == TRANSFER_SEALED
             ? arena_printf(a->arena, "paid, in file %llu: do not submit that payment under another id",
                            (unsigned long long)was.file)
         : was.file != 0
@@ -200,11 +216,11 @@ static struct span held_why(struct apply *a, const struct state_submission *s, c
     return t->hold ? span_str("its sender has asked for it") : SPAN_NONE;
 }
 
-/* Who screens payments is asked about those that nothing else holds: his word lets them go. */
+/* Before LEVEL_STATUS only payments that nothing else held were screened. */
 static bool is_to_be_screened(const struct state_submission *s, const struct transfer *t, struct span held)
 {
-    return s->settings.shard.screening.way.url.n > 0 && held.n == 0 && !transfer_is_answer(t) &&
-           !FAULT_BUG("unscreened");
+    return s->settings.shard.screening.way.url.n > 0 && (held.n == 0 || s->settings.level >= LEVEL_STATUS) &&
+           !transfer_is_answer(t) && !FAULT_BUG("unscreened");
 }
 
 /* Where the request of the transfer at hand comes from; empty: not told. */
@@ -292,6 +308,7 @@ static enum sg_err store_accepted(struct apply *a, struct state_submission *s, c
         .submitter = submitter(a, s),
         .duplicate_of = s->duplicate_of,
         .unit = s->unit.seq,
+        .is_unscreened = a->command->level >= LEVEL_STATUS && is_to_be_screened(s, t, held),
     };
     struct fold_row fold = {.seq = row.seq, .index = a->index};
     if (a->command->level < LEVEL_BLOCKS) {
@@ -311,6 +328,12 @@ static enum sg_err store_accepted(struct apply *a, struct state_submission *s, c
     }
     if (err == SG_OK) {
         err = store_mark(a->rows, key_number(key_table_of(row.state), row.seq), SPAN_NONE);
+    }
+    if (err == SG_OK && a->command->level >= LEVEL_STATUS && transfer_original(t).n + prenote.n > 0) {
+        err = store_mark(a->rows, key_number(TABLE_FOLLOW_UPS, row.seq), SPAN_NONE);
+    }
+    if (err == SG_OK && row.duplicate_of.n > 0) {
+        err = report_add(a, OPEN_DUPLICATE, t, SPAN_NONE);
     }
     return err == SG_OK && held.n > 0
                ? apply_event(a, EVENT_TRANSFER_HELD, t->id,
@@ -406,7 +429,7 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
         reject(result, REJECT_RULE, is_blocked ? FIELD_ACCOUNT : FIELD_NONE, refused);
         return SG_OK;
     }
-    held = is_to_be_screened(s, t, held) ? span_str(HELD_FOR_SCREENING) : held;
+    held = held.n == 0 && is_to_be_screened(s, t, held) ? span_str(HELD_FOR_SCREENING) : held;
     if (!counters_accept(&a->counters, t->side, t->amount)) {
         reject(result, REJECT_RULE, FIELD_AMOUNT,
                "amount: the shard's total of all time would be too large to count");

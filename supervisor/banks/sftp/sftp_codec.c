@@ -98,6 +98,11 @@ enum sftp_status sftp_begin(struct sftp *s)
     struct span body;
     sftp_packet_begin(s, FXP_INIT, VERSION);
     sftp_packet_send(s);
+    if (s->is_broken) { /* A forced command may end before the first request reaches it. */
+        (void)snprintf(s->text, sizeof s->text,
+                       "the server ended the session at once: what it runs for this user is not SFTP");
+        return SFTP_BROKEN;
+    }
     if (!sftp_packet_receive(s, &kind, &body)) {
         return SFTP_BROKEN;
     }

@@ -3,6 +3,8 @@
 #include "supervisor/cli/pages.h"
 #include "supervisor/cli/verbs.h"
 
+#define FENCE_POLL_MS 100
+
 enum cli_exit run_and_keep(struct cli *c, json_t **answer)
 {
     struct aba shard;
@@ -10,6 +12,13 @@ enum cli_exit run_and_keep(struct cli *c, json_t **answer)
 
     *answer = NULL;
     if (status != CLI_DONE) {
+        return status;
+    }
+    if (verb_option_arg(c->verb->args, OPTION_YES) != NULL) {
+        status = cli_confirmed(c, shard, answer, cli_act);
+        if (status == CLI_DONE) {
+            cli_show_money(c, *answer);
+        }
         return status;
     }
     const struct request r = cli_request(c, c->verb->kind, shard);
@@ -83,9 +92,8 @@ static uint64_t download_size(struct cli *c, const struct request *r)
 }
 
 /* A large file comes in parts, and only the last one is short. */
-static enum cli_exit download(struct cli *c, struct aba shard, struct bytes *out)
+static enum cli_exit download(struct cli *c, struct request r, struct bytes *out)
 {
-    struct request r = cli_request(c, c->verb->kind, shard);
     struct reply reply;
 
     while (cli_ask(c, &r, &reply) == SG_OK) {
@@ -111,12 +119,71 @@ enum cli_exit run_download(struct cli *c)
     enum cli_exit status = cli_is_free(c, path);
 
     status = status == CLI_DONE ? cli_locate(c, &shard) : status;
-    status = status == CLI_DONE ? download(c, shard, &file) : status;
+    status = status == CLI_DONE ? download(c, cli_request(c, c->verb->kind, shard), &file) : status;
     if (status == CLI_DONE && path != NULL) {
         status = cli_write_file(c, path, span_bytes(&file));
     } else if (status == CLI_DONE) {
         cli_write(span_bytes(&file));
     }
+    bytes_release(&file);
+    return status;
+}
+
+static struct request file_request(struct cli *c, enum request_kind kind, struct aba shard)
+{
+    struct request r = {.kind = kind, .routing_number = shard};
+    cli_argument(c, &r, "file", c->args.words[0]);
+    return r;
+}
+
+/* The fence of a staged file stands only once the leader has withdrawn its copy. */
+static enum cli_exit wait_for_fence(struct cli *c, struct aba shard)
+{
+    const struct request show = file_request(c, REQUEST_FILES_SHOW, shard);
+    for (;;) {
+        json_t *file = NULL;
+        enum cli_exit status = cli_fetch(c, &show, &file);
+        bool is_fenced = json_object_get(file, "taken_at") != NULL;
+        bool is_pending = json_is_string(json_object_get(file, "resolve"));
+        json_decref(file);
+        if (status != CLI_DONE || is_fenced) {
+            return status;
+        }
+        if (!is_pending || cli_left_ms(c) < 2 * FENCE_POLL_MS || !cli_wait(FENCE_POLL_MS)) {
+            return cli_fail(c, CLI_REFUSED,
+                            "its staged copy could not be withdrawn, and the bank may have it. Do not "
+                            "deliver it by hand%s",
+                            is_pending ? ". Repeat this command later, or end it with --undo" : "");
+        }
+    }
+}
+
+/* The bytes are fetched first, so that a caller who may not read them leaves no fence. They are written only behind the fence. */
+enum cli_exit run_file_take(struct cli *c)
+{
+    const char *path = c->args.option[OPTION_OUT];
+    bool takes = c->args.option[OPTION_UNDO] == NULL && c->args.option[OPTION_DRY_RUN] == NULL;
+    struct bytes file = BYTES_NONE;
+    struct aba shard = {0};
+    char aba[ABA_TEXT_SIZE];
+    json_t *answer = NULL;
+    if (takes && path == NULL) {
+        return cli_fail(c, CLI_USAGE, "give --out with the path of a new file");
+    }
+    enum cli_exit status = takes ? cli_is_free(c, path) : CLI_DONE;
+    status = status == CLI_DONE ? cli_locate(c, &shard) : status;
+    status =
+        status == CLI_DONE && takes ? download(c, file_request(c, REQUEST_FILES_GET, shard), &file) : status;
+    status = status == CLI_DONE ? cli_confirmed(c, shard, &answer, cli_act) : status;
+    if (status == CLI_DONE && takes && json_object_get(answer, "proposal") == NULL) {
+        status = wait_for_fence(c, shard);
+        status = status == CLI_DONE ? cli_write_file(c, path, span_bytes(&file)) : status;
+    }
+    if (status == CLI_DONE) {
+        CHECK(json_object_set_new(answer, "routing_number", json_string(aba_text(shard, aba))) == 0);
+        cli_show_money(c, answer);
+    }
+    json_decref(answer);
     bytes_release(&file);
     return status;
 }

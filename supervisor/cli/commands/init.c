@@ -341,7 +341,7 @@ static enum cli_exit write_tool(struct init *i, const char *folder)
     bytes_printf(
         &text,
         "# Written by 'shardgate init': SHARDGATE_CONFIG names it, or ~/.config/shardgate/config.yaml.\n"
-        "current: %s\nclusters:\n  %s:\n    addresses:\n",
+        "current: %s\nconfirm: yes\nclusters:\n  %s:\n    addresses:\n",
         i->cluster, i->cluster);
     for (size_t k = 0; k < i->nodes_count; k++) {
         print_address(&text, "      - ", &i->nodes[k], true, "\n");

@@ -43,6 +43,14 @@ static json_t *add_part(json_t *all, json_t *part)
                          json_integer_value(json_object_get(part, counts[i]));
         CHECK(json_object_set_new(all, counts[i], json_integer(sum)) == 0);
     }
+    const char *key;
+    json_t *value;
+    json_t *sums = json_object_get(all, "payments");
+    json_object_foreach(json_object_get(part, "payments"), key, value)
+    {
+        json_int_t sum = json_integer_value(json_object_get(sums, key)) + json_integer_value(value);
+        CHECK(sums == NULL || json_object_set_new(sums, key, json_integer(sum)) == 0);
+    }
     CHECK(json_array_extend(json_object_get(all, "refused"), json_object_get(part, "refused")) == 0);
     json_decref(part);
     return all;
@@ -50,7 +58,7 @@ static json_t *add_part(json_t *all, json_t *part)
 
 /* It takes the time that it takes, unless --timeout says otherwise: the node answers now and then, and is asked to go
  * on from there. */
-static enum cli_exit reverse_all(struct cli *c, struct aba shard, json_t **all)
+static enum cli_exit reverse_all(struct cli *c, struct aba shard, bool is_dry_run, json_t **all)
 {
     enum cli_exit status = CLI_DONE;
     json_int_t from = 0;
@@ -58,6 +66,9 @@ static enum cli_exit reverse_all(struct cli *c, struct aba shard, json_t **all)
     while (status == CLI_DONE && more) {
         struct request r = cli_request(c, c->verb->kind, shard);
         json_t *part = NULL;
+        if (is_dry_run) {
+            cli_argument(c, &r, "dry_run", "true");
+        }
         cli_argument(c, &r, "from", arena_printf(&c->arena, "%" JSON_INTEGER_FORMAT, from));
         if (c->args.timeout_ms == 0) {
             cli_begin_time(c);
@@ -82,14 +93,14 @@ enum cli_exit run_file_reverse(struct cli *c)
     struct aba shard;
     enum cli_exit status = cli_locate(c, &shard);
     if (status == CLI_DONE) {
-        status = reverse_all(c, shard, &all);
+        status = cli_confirmed(c, shard, &all, reverse_all);
     }
     size_t refused = json_array_size(json_object_get(all, "refused"));
     if (all != NULL && !cli_waits(c, all)) {
         (void)json_object_del(all, "entries"); /* These are between us and the node. */
         (void)json_object_del(all, "next");
         (void)json_object_del(all, "more");
-        cli_show(c, all);
+        cli_show_money(c, all);
     }
     if (status == CLI_DONE && refused > 0) {
         status = cli_fail(c, CLI_FAILED, "%zu were not taken back: the reasons stand above", refused);

@@ -4,8 +4,9 @@
 #include "supervisor/cli/each.h"
 #include "supervisor/cli/verbs.h"
 
-static const char *const sums[] = {"pending_before", "accepted", "cancelled", "in_files", "pending", "held",
-                                   "quarantined",    "on_hold",  "abandoned", "returned", "requeued"};
+static const char *const sums[] = {"pending_before", "accepted",    "cancelled",     "in_files",  "pending",
+                                   "held",           "quarantined", "on_hold",       "abandoned", "returned",
+                                   "requeued",       "rejected",    "paid_elsewhere"};
 static const char *const figures[] = {"entries", "debit_cents", "credit_cents"};
 #define SUMS (sizeof sums / sizeof sums[0])
 #define FIGURES (sizeof figures / sizeof figures[0])

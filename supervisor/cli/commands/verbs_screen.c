@@ -43,9 +43,54 @@ static json_t *result_json(const struct cli *c, const char *id, const struct que
     return o;
 }
 
+static enum cli_exit run_all(struct cli *c)
+{
+    struct aba shard = cli_shard(c);
+    const struct verb_spec *typed = c->verb;
+    json_t *answer = NULL;
+    if (c->args.words_count > 1 || c->args.option[OPTION_REASON] == NULL) {
+        if (c->args.words_count > 1 || c->args.option[OPTION_DRY_RUN] == NULL) {
+            return cli_fail(c, CLI_USAGE, "--all needs --reason, and takes no IDs");
+        }
+        c->args.option[OPTION_REASON] = "dry run";
+    }
+    c->verb = verb_sending(typed->kind == REQUEST_TRANSFERS_PAID ? REQUEST_TRANSFERS_PAID_ALL
+                                                                 : REQUEST_TRANSFERS_RELEASE_ALL);
+    c->layout = &layout_record;
+    enum cli_exit status = cli_confirmed(c, shard, &answer, cli_act);
+    if (status == CLI_DONE) {
+        cli_show_money(c, answer);
+    }
+    c->verb = typed;
+    json_decref(answer);
+    return status;
+}
+
+static enum cli_exit check_named(struct cli *c)
+{
+    const char *const *given = c->args.option;
+    if (c->args.words_count < 2) {
+        return cli_fail(c, CLI_USAGE, "give the IDs of the payments, or --all");
+    }
+    if (given[OPTION_DRY_RUN] != NULL || given[OPTION_RESTORED] != NULL || given[OPTION_ORIGINATOR] != NULL ||
+        given[OPTION_SUBMITTED_FILE] != NULL) {
+        return cli_fail(c, CLI_USAGE, "--dry-run and the filters need --all");
+    }
+    return c->verb->kind != REQUEST_TRANSFERS_PAID
+               ? CLI_DONE
+               : cli_ask_person(c, "the named payments will count as paid, and will never be sent");
+}
+
 /* Each payment is decided by itself: one that comes too late keeps no other. */
 enum cli_exit run_screen(struct cli *c)
 {
+    if (c->args.option[OPTION_ALL] != NULL) {
+        return run_all(c);
+    }
+    enum cli_exit checked = check_named(c);
+    if (checked != CLI_DONE) {
+        return checked;
+    }
     struct aba shard = cli_shard(c);
     struct reply reply;
     size_t count = c->args.words_count - 1;

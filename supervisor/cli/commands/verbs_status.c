@@ -120,17 +120,6 @@ static void tell_standbys(json_t *base, const json_t *lags)
     CHECK(json_object_set_new(base, "standbys", list) == 0);
 }
 
-/* A warning about an unsafe setup does not change the health. */
-static bool has_trouble(const json_t *attention)
-{
-    for (size_t i = 0; i < json_array_size(attention); i++) {
-        if (strcmp(field(json_array_get(attention, i), "kind"), "insecure") != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Asks the nodes that base names; takes it, answers what is to be shown. */
 static json_t *ask_others(struct cli *c, json_t *base)
 {
@@ -163,7 +152,8 @@ static json_t *ask_others(struct cli *c, json_t *base)
     tell_standbys(base, lags);
     json_decref(lags);
     CHECK(json_object_set_new(base, "attention", symptoms_end(&all)) == 0);
-    if (has_trouble(json_object_get(base, "attention")) && strcmp(field(base, "health"), "healthy") == 0) {
+    if (symptoms_are_ill(json_object_get(base, "attention")) &&
+        strcmp(field(base, "health"), "healthy") == 0) {
         CHECK(json_object_set_new(base, "health", json_string("degraded")) == 0);
     }
     return base;

@@ -663,5 +663,12 @@ const struct layout layout_inbound = {false, {{"inbound", NULL, COLUMNS(inbound)
 const struct layout layout_returns = {false, {{"returns", NULL, COLUMNS(returns)}}, 1};
 const struct layout layout_changes = {false, {{"changes", NULL, COLUMNS(changes)}}, 1};
 const struct layout layout_rates = {false, {{"rates", NULL, COLUMNS(rates)}}, 1};
+static const struct column open_items[] = {
+    {"SHARD", "routing_number", CELL_TEXT},     {"ITEM", "id", CELL_TEXT},
+    {"ENTRIES", "entries", CELL_NUMBER},        {"DEBIT", "debit_cents", CELL_CENTS},
+    {"CREDIT", "credit_cents", CELL_CENTS},     {"SINCE", "since", CELL_TIME},
+    {"WHY", "why", CELL_TEXT, .is_rare = true}, {"NEXT", "command", CELL_TEXT},
+};
+const struct layout layout_open_items = {false, {{"open_items", NULL, COLUMNS(open_items)}}, 1};
 const struct layout layout_limits = {false, {{"limits", NULL, COLUMNS(limits)}}, 1};
 const struct layout layout_exceptions = {false, {{"exceptions", NULL, COLUMNS(exceptions)}}, 1};

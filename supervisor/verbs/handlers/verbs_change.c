@@ -8,11 +8,29 @@
 #include "supervisor/verbs/spec.h"
 #include "supervisor/verbs/verbs.h"
 
-static void answer_done(struct call *c, uint64_t index, uint64_t file, const char *window, const char *text)
+static json_t *done_json(uint64_t index, uint64_t file, const char *window, const char *text)
 {
-    call_document(c, json_pack("{s:i,s:s,s:o,s:o,s:o,s:o}", "v", 1, "outcome", "done", "index",
-                               view_number(index), "file", view_number(file), "window",
-                               view_text(span_str(window)), "text", view_text(span_str(text))));
+    return json_pack("{s:i,s:s,s:o,s:o,s:o,s:o}", "v", 1, "outcome", "done", "index", view_number(index),
+                     "file", view_number(file), "window", view_text(span_str(window)), "text",
+                     view_text(span_str(text)));
+}
+
+/* A bulk command takes one step after another while the caller waits. After that the leader finishes it. */
+static bool continue_bulk(struct call *c, const struct command_result *result)
+{
+    struct shard_command *command = &c->exec.command;
+    struct lane_slot *s = lane_slot(c->lane, c->request.routing_number.n);
+    if (result->next == 0 || s == NULL || s->shard == NULL || loop_now_ms(c->lane->loop) >= c->deadline_ms) {
+        return false;
+    }
+    if (command->is_dry_run) {
+        command->command.bulk.after = result->next;
+        command->command.bulk.sum = result->money;
+    } else {
+        command->command = (struct command){.kind = COMMAND_BULK, .bulk.is_step = true};
+    }
+    shard_command(s->shard, command);
+    return true;
 }
 
 /* A named window that is closed already is what was asked for, whoever closed it. The log has it once; what else may be
@@ -24,7 +42,7 @@ bool verb_closed_before(struct call *c, enum sg_err err, const char *text)
     if (err != SG_EXISTS || named.n == 0) {
         return false;
     }
-    answer_done(c, 0, 0, span_cstr(named, window, sizeof window), text);
+    call_document(c, done_json(0, 0, span_cstr(named, window, sizeof window), text));
     return true;
 }
 
@@ -33,6 +51,11 @@ static void command_done(struct shard_command *command, enum sg_err err, const s
     struct call *c = CONTAINER_OF(command, struct call, exec.command);
     char reason[512];
 
+    if (err != SG_OK && command->command.kind == COMMAND_BULK && command->command.bulk.is_step) {
+        call_fail(c, SG_UNKNOWN,
+                  "the command has begun, and the next leader finishes it. Check with --dry-run");
+        return;
+    }
     if (err != SG_OK) {
         call_retry(c, err, sg_err_text(err));
         return;
@@ -52,8 +75,19 @@ static void command_done(struct shard_command *command, enum sg_err err, const s
                                                 (unsigned long long)result->file)));
         return;
     }
-    answer_done(c, result->index, result->file,
-                command->command.kind == COMMAND_CLOSE ? command->command.close.window.name : "", reason);
+    if (continue_bulk(c, result)) {
+        return;
+    }
+    json_t *o = done_json(command->is_dry_run ? 0 : result->index, result->file,
+                          command->command.kind == COMMAND_CLOSE ? command->command.close.window.name : "",
+                          result->next != 0 ? "time ran out, and these are not all payments" : reason);
+    if (result->money.count > 0 || command->command.kind == COMMAND_BULK) {
+        view_add(o, "payments", view_money(result->money));
+    }
+    if (command->is_dry_run) {
+        view_add(o, "dry_run", json_true());
+    }
+    call_document(c, o);
 }
 
 /* The window that the request names; "": none. false: the call has been answered. */
@@ -143,6 +177,7 @@ static bool fill_screen(struct call *c, struct lane_slot *s, struct command *out
     out->kind = COMMAND_SCREEN;
     out->by = span_str(c->name);
     out->screen.verdict = c->request.kind == REQUEST_TRANSFERS_HOLD      ? SCREEN_HOLD
+                          : c->request.kind == REQUEST_TRANSFERS_PAID    ? SCREEN_PAID_ELSEWHERE
                           : c->request.kind == REQUEST_TRANSFERS_RELEASE ? SCREEN_RELEASE
                                                                          : SCREEN_REFUSE;
     out->screen.id = request_arg(&c->request, "id");
@@ -247,7 +282,10 @@ static void command_begin(struct call *c, struct lane_slot *s)
     memset(&c->exec.command, 0, sizeof c->exec.command);
     c->exec.command.done = command_done;
     arena_reset(&c->exec.arena); /* It may be tried many times. */
-    if (fill_command(c, s, &c->exec.command.command) && proposal_wrap(c, s, &c->exec.command.command)) {
+    bool is_dry_run = call_flag(c, "dry_run");
+    c->exec.command.is_dry_run = is_dry_run;
+    if (fill_command(c, s, &c->exec.command.command) &&
+        (is_dry_run || proposal_wrap(c, s, &c->exec.command.command))) {
         shard_command(s->shard, &c->exec.command);
     }
 }

@@ -11,6 +11,8 @@
 #include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/verbs.h"
+#include "shard/ach/import/intake.h"
+#include "shard/state/rows/counters.h"
 
 /* Lies in the call's arena, as what it points to. */
 struct file_reversal {
@@ -25,6 +27,9 @@ struct file_reversal {
     size_t without_money;        /* Prenotes and remittance data: there is nothing to take back. */
     size_t requeued; /* The bank has rejected them here: they are in another file, or wait for one. */
     size_t outcomes[OUTCOMES];
+    struct span metadata;           /* Of each reversal: the reason. */
+    struct transfer *originals;     /* Beside next. */
+    struct money reversals;         /* That were accepted. */
     struct submit_result *rejected; /* With room for those of one submission more than it answers with. */
 };
 
@@ -36,14 +41,15 @@ static void reply_how_far(struct call *c, const struct file_reversal *r)
         view_append(refused, json_pack("{s:o,s:o}", "id", view_text(r->rejected[i].id), "reason",
                                        view_text(r->rejected[i].reason)));
     }
-    call_document(c, json_pack("{s:i,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "v", 1, "routing_number",
-                               aba_text(c->request.routing_number, aba), "file", view_number(r->file),
-                               "accepted", view_number(r->outcomes[OUTCOME_ACCEPTED]), "folded",
-                               view_number(r->outcomes[OUTCOME_FOLDED]), "rejected",
+    call_document(c, json_pack("{s:i,s:s,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:o,s:b,s:o,s:b}", "v", 1,
+                               "routing_number", aba_text(c->request.routing_number, aba), "file",
+                               view_number(r->file), "accepted", view_number(r->outcomes[OUTCOME_ACCEPTED]),
+                               "folded", view_number(r->outcomes[OUTCOME_FOLDED]), "rejected",
                                view_number(r->outcomes[OUTCOME_REJECTED]), "without_money",
                                view_number(r->without_money), "requeued", view_number(r->requeued), "refused",
                                refused, "entries", view_number(r->members_count), "next",
-                               view_number(r->place), "more", r->place < r->members_count));
+                               view_number(r->place), "more", r->place < r->members_count, "payments",
+                               view_money(r->reversals), "dry_run", call_flag(c, "dry_run")));
 }
 
 /* Is this payment taken back by the reversal of this id, which goes or has gone? */
@@ -64,6 +70,32 @@ static enum sg_err is_taken_back(struct rows *rows, const struct transfer_row *r
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
+static bool is_selected(const struct request *request, const struct transfer *t)
+{
+    struct span originator = request_arg(request, "originator");
+    struct span wanted = request_arg(request, "submitted_file");
+    struct span file = SPAN_NONE;
+    uint64_t place = 0;
+    return (originator.n == 0 || span_eq(originator, t->originator)) &&
+           (wanted.n == 0 || (ach_intake_split(t->id, &file, &place) && span_eq(file, wanted)));
+}
+
+static struct span reason_metadata(struct call *c)
+{
+    struct span reason = request_arg(&c->request, "reason");
+    if (reason.n == 0) {
+        return SPAN_NONE;
+    }
+    json_t *o =
+        json_pack("{s:o}", "reason",
+                  view_text(span_of(reason.p, reason.n < REASON_SIZE_MAX ? reason.n : REASON_SIZE_MAX)));
+    size_t size = json_dumpb(o, NULL, 0, JSON_COMPACT | JSON_ENSURE_ASCII);
+    char *text = arena_array(&c->arena, size, 1);
+    size = json_dumpb(o, text, size, JSON_COMPACT | JSON_ENSURE_ASCII);
+    json_decref(o);
+    return span_of(text, size);
+}
+
 /* The reversal of the member with this seq, if there is anything left to take back. */
 static enum sg_err reversal_of(struct file_reversal *r, uint64_t seq, struct transfer *out, bool *is_wanted)
 {
@@ -77,7 +109,12 @@ static enum sg_err reversal_of(struct file_reversal *r, uint64_t seq, struct tra
     if (err != SG_OK) {
         return err;
     }
-    *out = (struct transfer){.id = span_str(arena_printf(a, "reversal-%llu-%llu", (unsigned long long)r->file,
+    if (!is_selected(&r->call->request, &t)) {
+        return SG_OK;
+    }
+    r->originals[r->next_count] = t;
+    *out = (struct transfer){.metadata = r->metadata,
+                             .id = span_str(arena_printf(a, "reversal-%llu-%llu", (unsigned long long)r->file,
                                                          (unsigned long long)seq)),
                              .routing_number = t.routing_number,
                              .effective_date = DAY_NONE,
@@ -104,6 +141,7 @@ static void take(struct work *w)
 
     arena_reset(a);
     r->next = arena_array(a, FILE_REVERSE_TRANSFERS, sizeof *r->next);
+    r->originals = arena_array(a, FILE_REVERSE_TRANSFERS, sizeof *r->originals);
     r->next_count = 0;
     if (call_view_begin(&r->v) != SG_OK) {
         return;
@@ -164,6 +202,10 @@ static void some_done(struct shard_submit *submit, enum sg_err err, const struct
                 (struct submit_result){.id = arena_dup(&c->arena, submit->transfers[i].reverses),
                                        .reason = arena_dup(&c->arena, results[i].reason)};
         }
+        if (!is_refused && results[i].outcome == OUTCOME_ACCEPTED) {
+            money_count(&r->reversals, r->originals[i].side == SIDE_DEBIT ? SIDE_CREDIT : SIDE_DEBIT,
+                        r->originals[i].amount);
+        }
         r->outcomes[is_refused ? OUTCOME_REJECTED : results[i].outcome]++;
     }
     go_on(c);
@@ -185,6 +227,7 @@ static void taken(struct work *w)
     } else {
         c->exec.submit = (struct shard_submit){.transfers = r->next,
                                                .transfers_count = r->next_count,
+                                               .is_dry_run = call_flag(c, "dry_run"),
                                                .submitter = rights_submitter(c),
                                                .done = some_done};
         shard_submit(s->shard, &c->exec.submit);
@@ -224,9 +267,10 @@ void verb_files_reverse(struct call *c, struct lane_slot *s)
         r = arena_alloc(&c->arena, sizeof *r);
         r->rejected =
             arena_array(&c->arena, FILE_REVERSE_REFUSED + FILE_REVERSE_TRANSFERS, sizeof *r->rejected);
+        r->metadata = reason_metadata(c);
         c->exec.reversal = r;
     }
-    *r = (struct file_reversal){.call = c, .place = from, .rejected = r->rejected};
+    *r = (struct file_reversal){.call = c, .place = from, .rejected = r->rejected, .metadata = r->metadata};
     r->until_ms = now_ms + (c->deadline_ms > now_ms ? (c->deadline_ms - now_ms) / 2 : 0);
     if (c->lane->level < LEVEL_READ) { /* Programs of a lower level send no rounds back. */
         submit_next(c, s);

@@ -158,7 +158,11 @@ void steering_text(const struct steering_settings *s, const char *what, char *te
 
 static void add_row(struct symptoms *list, const char *kind, const char *subject, const char *text)
 {
-    symptoms_add(list, &(struct symptom){.kind = kind, .subject = subject, .text = text});
+    symptoms_add(list,
+                 &(struct symptom){.kind = kind,
+                                   .subject = subject,
+                                   .text = text,
+                                   .is_deliberate = strcmp(kind, "pin") == 0 || strcmp(kind, "pause") == 0});
 }
 
 /* Forgotten, a drain leaves a node idle for good: so each stands here until it ends. */

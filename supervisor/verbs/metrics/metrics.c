@@ -309,6 +309,10 @@ static void write_sums(struct bytes *out, const struct summary *s, uint64_t self
             all.pending_debit.n += pending(one).debit.n;
             all.pending_credit.n += pending(one).credit.n;
             all.holds_count += one->holds_count;
+            for (enum open_kind k = OPEN_REJECTED; k < OPEN_KINDS; k++) {
+                all.open[k].count += one->open[k].count;
+                all.open[k].cents += one->open[k].cents;
+            }
             all.lag = one->lag > all.lag ? one->lag : all.lag;
             late += one->late_since_ms != 0;
             all.rates_over_count += one->rates_over_count;
@@ -322,6 +326,16 @@ static void write_sums(struct bytes *out, const struct summary *s, uint64_t self
     metrics_sample(out, METRIC_LED_CENTS, METRIC_LABELS("credit"));
     metrics_number(out, all.pending_credit.n);
     metrics_gauge(out, METRIC_LED_HOLDS, all.holds_count);
+    metrics_family(out, METRIC_OPEN_PAYMENTS);
+    for (enum open_kind k = OPEN_REJECTED; k < OPEN_KINDS; k++) {
+        metrics_sample(out, METRIC_OPEN_PAYMENTS, METRIC_LABELS(open_kinds[k].name));
+        metrics_number(out, (int64_t)all.open[k].count);
+    }
+    metrics_family(out, METRIC_OPEN_CENTS);
+    for (enum open_kind k = OPEN_REJECTED; k < OPEN_KINDS; k++) {
+        metrics_sample(out, METRIC_OPEN_CENTS, METRIC_LABELS(open_kinds[k].name));
+        metrics_number(out, all.open[k].cents);
+    }
     metrics_gauge(out, METRIC_LED_LATE, late);
     metrics_gauge(out, METRIC_LED_RATES_OVER, all.rates_over_count);
     metrics_gauge(out, METRIC_LED_LAG, (int64_t)all.lag);

@@ -8,6 +8,7 @@
 #include "shard/ach/calendar/window.h"
 #include "supervisor/node/node_impl.h"
 #include "supervisor/verbs/views/view_disagreement.h"
+#include "shard/state/open/items.h"
 
 /* Every trouble is counted, the first ones are told. */
 static void PRINTF_LIKE(3, 4) trouble(struct shard_summary *out, const char *kind, const char *fmt, ...)
@@ -92,6 +93,25 @@ static enum sg_err fill_holds(struct shard_summary *out, struct rows *rows, stru
     err = err == SG_OK ? state_attention(rows, files, count, now_ms, a, &list, &count) : err;
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         trouble(out, list[i].kind, "%s", list[i].text);
+        out->deliberate_count += list[i].is_deliberate;
+        if (out->trouble_count <= SUMMARY_TROUBLE_MAX) {
+            out->trouble[out->trouble_count - 1].is_deliberate = list[i].is_deliberate;
+        }
+    }
+    return err;
+}
+
+static enum sg_err fill_open_items(struct shard_summary *out, struct rows *rows, struct arena *a)
+{
+    struct aba shard = {(uint32_t)rows->group};
+    struct open_item *items = NULL;
+    size_t count = 0;
+    enum sg_err err = state_open_items(rows, a, &items, &count);
+    for (size_t i = 0; i < count; i++) {
+        out->open[items[i].kind].count += items[i].money.count;
+        out->open[items[i].kind].cents += items[i].money.debit.n + items[i].money.credit.n;
+        trouble(out, open_kinds[items[i].kind].name, "%s. Run: %s", open_item_text(&items[i], shard, a),
+                open_item_command(&items[i], shard, a));
     }
     return err;
 }
@@ -119,7 +139,8 @@ static enum sg_err fill_overdue(struct shard_summary *out, struct rows *rows, st
 static void fill_files(struct shard_summary *out, struct rows *rows, int64_t now_ms)
 {
     struct arena a = ARENA_INIT;
-    enum sg_err err = fill_holds(out, rows, &a, now_ms);
+    enum sg_err err = fill_open_items(out, rows, &a);
+    err = err == SG_OK ? fill_holds(out, rows, &a, now_ms) : err;
 
     if (err == SG_OK) {
         err = fill_overdue(out, rows, &a, now_ms);

@@ -25,9 +25,15 @@ struct shard_summary {
     /* Files on hold or overdue, uploads that fail again and again. */
     struct shard_trouble {
         const char *kind; /* "upload", "overdue", "replica" ... */
+        bool is_deliberate;
         char text[320];
         size_t why_at; /* Where in text stands what the bank said; 0: it has nothing to do with a bank. */
     } trouble[SUMMARY_TROUBLE_MAX];
+    size_t deliberate_count; /* Of the troubles, those that an operator wants. */
+    struct open_sum {
+        uint64_t count;
+        int64_t cents;
+    } open[OPEN_KINDS];          /* Payments in open items. */
     size_t trouble_count;        /* May be more than there is room for. */
     uint32_t holds_count;        /* Files on hold: the bank must be asked, or their window was missed. */
     uint32_t person_holds_count; /* Of people, on the shard or a window; with day. */

@@ -132,7 +132,7 @@ static void shards_done(struct call *c, const struct summary *s)
     for (size_t i = 0, shown = 0; i < s->shards_count; i++) {
         const struct shard_summary *one = &s->shards[i];
         const struct founder *leader = node_founder(c->node, one->leader);
-        bool healthy = one->why[0] == '\0' && one->leader != 0 && one->trouble_count == 0;
+        bool healthy = one->why[0] == '\0' && one->leader != 0 && one->trouble_count == one->deliberate_count;
         if (!sight_has(&sight, (struct aba){(uint32_t)one->group}) || (unhealthy && healthy) ||
             (node.n > 0 && (leader == NULL || !span_is(node, leader->name)))) {
             continue;

@@ -369,14 +369,21 @@ static void attention_shard(const struct shard_summary *s, struct symptoms *list
         if (t->why_at > 0) {
             attention_cause(list, t->kind, aba, t->text, "bank", t->text + t->why_at);
         } else {
-            attention(list, t->kind, aba, t->text);
+            symptoms_add(list, &(struct symptom){.kind = t->kind,
+                                                 .subject = aba,
+                                                 .text = t->text,
+                                                 .is_deliberate = t->is_deliberate});
         }
     }
     if (s->trouble_count > SUMMARY_TROUBLE_MAX) {
-        char text[96];
-        (void)snprintf(text, sizeof text, "%zu more of these: 'shardgate files list %s' shows them",
+        char text[128];
+        (void)snprintf(text, sizeof text,
+                       "%zu more of these: 'shardgate open-items list %s' and 'files list' show them",
                        s->trouble_count - SUMMARY_TROUBLE_MAX, aba);
-        attention(list, "upload", aba, text);
+        symptoms_add(list, &(struct symptom){.kind = "upload",
+                                             .subject = aba,
+                                             .text = text,
+                                             .is_deliberate = s->trouble_count == s->deliberate_count});
     }
 }
 
@@ -507,7 +514,7 @@ static void status_done(struct call *c, const struct summary *s)
     attention_shared(n, quorum, list);
     attention_told(n, list);
     health = !quorum || n->state != NODE_RUNNING ? "unavailable"
-             : json_array_size(list->list) > 0   ? "degraded"
+             : symptoms_are_ill(list->list)      ? "degraded"
                                                  : "healthy";
     for (size_t i = 0; i < n->options.warnings_count; i++) { /* Warnings do not change the health. */
         attention(list, "insecure", n->self->name, n->options.warnings[i]);

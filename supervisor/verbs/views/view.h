@@ -200,4 +200,8 @@ void view_add(json_t *object, const char *key, json_t *value);
 /* Takes value, at the end of the list. */
 void view_append(json_t *list, json_t *value);
 
+/* A count and its cents. They are negative where a ledger's period has a correction. */
+json_t *view_money(struct money m);
+json_t *view_open_items(struct view *v);
+
 #endif

@@ -136,6 +136,12 @@ static json_t *file_details(struct view *v, const struct file_row *f)
     view_add(o, "abandoned_at", view_time(f->abandoned_ms));
     view_add(o, "verified", json_boolean(f->verified));
     view_add(o, "pushing_since", view_time(f->pushing_ms));
+    if (f->taken_ms != 0) {
+        view_add(o, "taken_at", view_time(f->taken_ms));
+    }
+    if (f->is_withdrawn || f->is_stopped) {
+        view_add(o, "withdrawn", json_true());
+    }
     view_add(o, "sent_again", view_text(f->resent));
     view_add(o, "reason", view_text(f->reason));
     view_add(o, "evidence", f->state == FILE_UPLOADED ? json_string(file_evidence(f)) : json_null());

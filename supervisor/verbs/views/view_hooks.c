@@ -3,6 +3,7 @@
 #include "shard/state/rows/event.h"
 #include "supervisor/base/drill_note.h"
 #include "supervisor/verbs/views/view_parts.h"
+#include "shard/state/transfers/status.h"
 
 static void add_refs(json_t *o, const struct event_refs *refs)
 {
@@ -23,6 +24,43 @@ static void add_refs(json_t *o, const struct event_refs *refs)
         view_add(o, "first_trace_number", view_trace_number(refs->first_trace));
         view_add(o, "last_trace_number", view_trace_number(refs->last_trace));
     }
+}
+
+/* Return the status that the event gives its payment, or the payments of its file. */
+static enum payment_status status_after(const struct event_row *e, const json_t *fields)
+{
+    static const struct {
+        const char *kind, *answer;
+        enum payment_status status;
+    } rows[] = {{"transfer.held", NULL, PAYMENT_HELD},
+                {"transfer.quarantined", NULL, PAYMENT_HELD},
+                {"transfer.released", NULL, PAYMENT_SCHEDULED},
+                {"transfer.cancelled", NULL, PAYMENT_CANCELLED},
+                {"transfer.refused", NULL, PAYMENT_CANCELLED},
+                {"transfer.paid_elsewhere", NULL, PAYMENT_PAID_ELSEWHERE},
+                {"transfer.returned", NULL, PAYMENT_RETURNED},
+                {"transfer.prenote_failed", NULL, PAYMENT_RETURNED},
+                {"file.sealed", NULL, PAYMENT_SENDING},
+                {"file.resend", NULL, PAYMENT_SENDING},
+                {"file.uploaded", NULL, PAYMENT_SENT},
+                {"file.resolved", NULL, PAYMENT_SENT},
+                {"file.hold", NULL, PAYMENT_UNKNOWN},
+                {"file.abandoned", NULL, PAYMENT_CANCELLED},
+                {"file.requeued", NULL, PAYMENT_SCHEDULED},
+                {"file.settled", NULL, PAYMENT_SETTLED},
+                {NULL, "rejected", PAYMENT_REJECTED},
+                {NULL, "pended", PAYMENT_PENDED},
+                {NULL, "partly", PAYMENT_UNKNOWN},
+                {NULL, "acknowledged", PAYMENT_SENT},
+                {NULL, "accepted", PAYMENT_SENT}};
+    const char *answer = json_string_value(json_object_get(fields, "answer"));
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (rows[i].kind != NULL ? span_is(e->kind, rows[i].kind)
+                                 : answer != NULL && span_is(span_str(answer), rows[i].answer)) {
+            return rows[i].status;
+        }
+    }
+    return PAYMENT_NONE;
 }
 
 json_t *view_event(const struct event_row *e, const struct event_refs *refs)
@@ -47,7 +85,11 @@ json_t *view_event(const struct event_row *e, const struct event_refs *refs)
     if (drill.n > 0) {
         view_add(fields, "drill", view_text(drill));
     }
+    enum payment_status status = status_after(e, fields);
     view_add(o, "fields", fields);
+    if (status != PAYMENT_NONE) {
+        view_add(o, "status", json_string(payment_status_name(status)));
+    }
     add_refs(o, refs);
     bytes_release(&text);
     return o;

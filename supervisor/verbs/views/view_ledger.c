@@ -3,16 +3,7 @@
 #include <stdio.h>
 
 #include "supervisor/verbs/views/view_parts.h"
-
-static struct money minus(struct money a, struct money b)
-{
-    return (struct money){a.count - b.count, {a.debit.n - b.debit.n}, {a.credit.n - b.credit.n}};
-}
-
-static struct money plus(struct money a, struct money b)
-{
-    return (struct money){a.count + b.count, {a.debit.n + b.debit.n}, {a.credit.n + b.credit.n}};
-}
+#include "shard/state/rows/file_money.h"
 
 static bool is_same(struct money a, struct money b)
 {
@@ -32,18 +23,19 @@ struct day_ledger {
 
 static struct day_ledger ledger_between(const struct ledger_row *a, const struct ledger_row *b)
 {
-    struct money abandoned = minus(b->abandoned, a->abandoned);
-    struct money requeued = minus(b->requeued, a->requeued);
+    struct money abandoned = money_minus(b->abandoned, a->abandoned);
+    struct money requeued = money_minus(b->requeued, a->requeued);
     return (struct day_ledger){
         .before = a->pending,
-        .accepted = minus(b->accepted, a->accepted),
-        .cancelled = minus(minus(b->cancelled, a->cancelled), abandoned),
-        .in_files = plus(plus(minus(b->sealed, a->sealed), abandoned), requeued),
+        .accepted = money_minus(b->accepted, a->accepted),
+        .cancelled = money_minus(money_minus(b->cancelled, a->cancelled), abandoned),
+        .in_files = money_plus(money_plus(money_minus(b->sealed, a->sealed), abandoned), requeued),
         .pending = b->pending,
         .held = b->held,
         .quarantined = b->quarantined,
         .abandoned = abandoned,
-        .returned = minus(b->returned, a->returned),
+        .returned = money_plus(money_minus(b->returned, a->returned),
+                               money_minus(b->returned_apart, a->returned_apart)),
         .requeued = requeued,
     };
 }
@@ -67,7 +59,7 @@ static enum sg_err sum_files(struct view *v, const struct ledger_row *from, cons
             err = SG_OK;
         } else if (err == SG_OK && f.totals_of == 0) { /* Those tell the totals of one of the others. */
             const struct file_totals *t = &f.seal.totals;
-            *sum = plus(*sum, (struct money){t->entries, t->debit, t->credit});
+            *sum = money_plus(*sum, (struct money){t->entries, t->debit, t->credit});
         }
         arena_reset(&a);
     }
@@ -88,18 +80,35 @@ static enum sg_err sum_holds(struct view *v, const struct ledger_row *from, cons
         const struct command_seal *seal = &files[i].seal;
         if (files[i].state == FILE_HOLD && files[i].totals_of == 0 && seal->file >= from->next_file &&
             seal->file < until->next_file) {
-            *sum = plus(*sum, (struct money){seal->totals.entries, seal->totals.debit, seal->totals.credit});
+            *sum = money_plus(*sum,
+                              (struct money){seal->totals.entries, seal->totals.debit, seal->totals.credit});
         }
     }
     arena_release(&a);
     return err;
 }
 
+/* Those that the bank has rejected, and that are still in their files. Only the newest LIST_VISITS_MAX files count. */
+static enum sg_err sum_rejected(struct view *v, const struct ledger_row *from, const struct ledger_row *until,
+                                struct money *sum)
+{
+    struct arena a = ARENA_INIT;
+    enum sg_err err = SG_OK;
+    *sum = (struct money){.count = 0};
+    for (uint64_t next = until->next_file;
+         err == SG_OK && next > from->next_file && until->next_file - next < LIST_VISITS_MAX; next--) {
+        struct file_row f;
+        err = state_file(v->rows, next - 1, &a, &f);
+        *sum = err == SG_OK ? money_plus(*sum, file_rejected(&f)) : *sum;
+        arena_reset(&a);
+    }
+    arena_release(&a);
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
 static void add_money(json_t *o, const char *key, struct money m)
 {
-    view_add(o, key,
-             json_pack("{s:o,s:I,s:I}", "entries", view_number(m.count), "debit_cents", (json_int_t)m.debit.n,
-                       "credit_cents", (json_int_t)m.credit.n));
+    view_add(o, key, view_money(m));
 }
 
 bool view_day(struct view *v, struct span date, int64_t *from_ms, int64_t *until_ms)
@@ -141,7 +150,7 @@ static bool ledger_read(struct view *v, int64_t *from_ms, int64_t until_ms, json
 {
     struct ledger_row from = {.next_file = 1};
     struct ledger_row until;
-    struct money filed, on_hold;
+    struct money filed, on_hold, rejected;
     bool is_known = false;
     int64_t since_ms = 0;
     enum sg_err err = state_ledger_since(v->rows, &since_ms);
@@ -160,13 +169,14 @@ static bool ledger_read(struct view *v, int64_t *from_ms, int64_t until_ms, json
     if (err == SG_OK) {
         err = sum_holds(v, &from, &until, &on_hold);
     }
+    err = err == SG_OK ? sum_rejected(v, &from, &until, &rejected) : err;
     if (err != SG_OK) {
         return view_fail(v, err, "the ledger cannot be read");
     }
     is_known = is_known && !spans_upgrade; /* Level 1 did not count abandoned files apart. */
     struct day_ledger l = ledger_between(&from, &until);
-    bool adds_up = is_same(plus(plus(l.before, l.accepted), l.requeued),
-                           plus(plus(l.cancelled, l.in_files), l.pending)) &&
+    bool adds_up = is_same(money_plus(money_plus(l.before, l.accepted), l.requeued),
+                           money_plus(money_plus(l.cancelled, l.in_files), l.pending)) &&
                    (!is_known || is_same(filed, l.in_files));
     view_add(o, "since", view_time(since_ms));
     view_add(o, "adds_up", json_boolean(adds_up));
@@ -181,6 +191,8 @@ static bool ledger_read(struct view *v, int64_t *from_ms, int64_t until_ms, json
     add_money(o, "abandoned", l.abandoned);
     add_money(o, "returned", l.returned);
     add_money(o, "requeued", l.requeued);
+    add_money(o, "rejected", rejected);
+    add_money(o, "paid_elsewhere", money_minus(until.paid_elsewhere, from.paid_elsewhere));
     return true;
 }
 

@@ -77,6 +77,16 @@ static json_t *act_text(const struct view *v, const struct proposal_row *p)
         bytes_printf(&words, " count as %s",
                      c.answer.answer == FILE_ANSWER_REJECTED ? "rejected" : "accepted");
         reason = c.answer.reason;
+    } else if (c.kind == COMMAND_BULK) {
+        bytes_printf(&words, "all payments held%s%s" SPAN_FMT "%s" SPAN_FMT,
+                     c.bulk.is_restored ? " by a restore" : "",
+                     c.bulk.originator.n > 0 ? ", of originator " : "", SPAN_ARG(c.bulk.originator),
+                     c.bulk.submitted_file.n > 0 ? ", of file " : "", SPAN_ARG(c.bulk.submitted_file));
+        reason = c.bulk.reason;
+    } else if (c.kind == COMMAND_TAKE) {
+        bytes_printf(&words, "file %llu is %s", (unsigned long long)c.file.file,
+                     c.file.undo ? "given back" : "taken");
+        reason = c.file.reason;
     } else {
         bytes_printf(&words, "file %llu%s", (unsigned long long)c.file.file,
                      c.kind != COMMAND_RESOLVE ? ""

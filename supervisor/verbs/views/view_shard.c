@@ -96,6 +96,9 @@ static const char *const command_names[COMMAND_KINDS] = {
     [COMMAND_DECIDE] = "decide",
     [COMMAND_REQUEUE] = "requeue",
     [COMMAND_ANSWER] = "answer",
+    [COMMAND_TAKE] = "take",
+    [COMMAND_BULK] = "bulk",
+    [COMMAND_REVIEW] = "review",
 };
 
 /* About what came from the bank. */
@@ -188,6 +191,13 @@ static json_t *command_summary(const struct command *c)
     case COMMAND_REQUEUE:
     case COMMAND_ANSWER:
         return answer_summary(c);
+    case COMMAND_TAKE:
+        return json_sprintf("file %llu", (unsigned long long)c->file.file);
+    case COMMAND_BULK:
+        return json_string(c->bulk.is_step ? "next step" : "held payments");
+    case COMMAND_REVIEW:
+        return json_sprintf("%s %llu", c->review.kind == OPEN_NONE ? "file" : open_kinds[c->review.kind].name,
+                            (unsigned long long)c->review.number);
     case COMMAND_SEAL_STEP:
         return json_sprintf("file %llu from %u", (unsigned long long)c->seal_step.file, c->seal_step.from);
     case COMMAND_PROMISE:

@@ -87,6 +87,9 @@ void symptoms_add(struct symptoms *all, const struct symptom *s)
         if (s->cause != NULL) {
             view_add(row, "cause", view_text(span_str(s->cause)));
         }
+        if (s->is_deliberate) {
+            view_add(row, "deliberate", json_true());
+        }
         view_append(all->list, row);
         int rv = json_object_set_nocheck(all->causes, (const char *)cause.p, row);
         CHECK(rv == 0);
@@ -117,6 +120,7 @@ void symptoms_join(struct symptoms *all, const json_t *rows, const char *says,
                             .subject = field(row, "subject"),
                             .text = field(row, "text"),
                             .cause = json_string_value(json_object_get(row, "cause"))};
+        s.is_deliberate = json_is_true(json_object_get(row, "deliberate"));
         s.says = says != NULL && is_view(s.kind) ? says : NULL;
         symptoms_add(all, &s);
         json_array_foreach(json_object_get(row, "more"), k, more)
@@ -124,13 +128,26 @@ void symptoms_join(struct symptoms *all, const json_t *rows, const char *says,
             struct symptom one = {.kind = field(more, "kind"),
                                   .subject = field(more, "subject"),
                                   .text = field(more, "text"),
-                                  .cause = s.cause};
+                                  .cause = s.cause,
+                                  .is_deliberate = s.is_deliberate};
             one.says = says != NULL && is_view(one.kind) ? says : NULL;
             symptoms_add(all, &one);
         }
         s.count = (size_t)json_integer_value(json_object_get(row, "count"));
         symptoms_add(all, &s); /* There may be more than it names. */
     }
+}
+
+bool symptoms_are_ill(const json_t *rows)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        if (strcmp(field(row, "kind"), "insecure") != 0 &&
+            !json_is_true(json_object_get(row, "deliberate"))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 json_t *symptoms_end(struct symptoms *all)

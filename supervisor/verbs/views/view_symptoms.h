@@ -13,9 +13,10 @@
 
 struct symptom {
     const char *kind, *subject, *text;
-    const char *cause; /* NULL: signs whose texts differ in their subjects only have the same one. */
-    const char *says;  /* The node that sees it so: stands before the text. NULL: it is a fact. */
-    size_t count;      /* Signs that this one stands for; 0: one. */
+    const char *cause;  /* NULL: signs whose texts differ in their subjects only have the same one. */
+    const char *says;   /* The node that sees it so: stands before the text. NULL: it is a fact. */
+    bool is_deliberate; /* An operator wants it so: it is shown, and is not ill health. */
+    size_t count;       /* Signs that this one stands for; 0: one. */
 };
 
 struct symptoms {
@@ -29,6 +30,8 @@ void symptoms_add(struct symptoms *all, const struct symptom *s);
 /* All signs of rows that another one has made; says: as above, for what depends on who looks (is_view). */
 void symptoms_join(struct symptoms *all, const json_t *rows, const char *says,
                    bool (*is_view)(const char *kind));
+/* Does one of these rows make the cluster degraded? */
+bool symptoms_are_ill(const json_t *rows);
 /* The list, a new reference. */
 json_t *symptoms_end(struct symptoms *all);
 

@@ -188,6 +188,12 @@ static bool view_of_limits(struct view *v, const struct view_args *a, struct vie
     return answered(out, view_limits(v));
 }
 
+static bool view_of_open_items(struct view *v, const struct view_args *a, struct view_answer *out)
+{
+    (void)a;
+    return answered(out, view_open_items(v));
+}
+
 static bool view_of_rates(struct view *v, const struct view_args *a, struct view_answer *out)
 {
     (void)a;

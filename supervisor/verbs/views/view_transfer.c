@@ -106,7 +106,8 @@ static json_t *later_id(const struct view *v, uint64_t seq)
     json_t *id = NULL;
 
     if (seq != 0 && state_transfer_by_seq(v->rows, seq, &a, &later) == SG_OK &&
-        later.state != TRANSFER_CANCELLED && transfer_decode(later.encoded, &a, &t) == SG_OK) {
+        (later.state != TRANSFER_CANCELLED || later.is_paid_elsewhere) &&
+        transfer_decode(later.encoded, &a, &t) == SG_OK) {
         id = view_text(t.id);
     }
     arena_release(&a);
@@ -188,6 +189,8 @@ json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, 
         if (row->held_until_ms != 0) {
             view_add(o, "held_until", view_time(row->held_until_ms));
         }
+    } else if (row->is_paid_elsewhere) {
+        view_add(o, "status_why", view_text(row->held_why));
     } else if (row->refused) {
         view_add(o, "refused_why", view_text(row->held_why));
     }
@@ -240,7 +243,7 @@ static bool fail_missing(struct view *v, struct span id, const char *text)
     struct removed_transfer was;
     char aba[ABA_TEXT_SIZE];
     char time[TIME_TEXT_SIZE];
-    char file[48] = "cancelled";
+    char file[96] = "cancelled";
     char word[SHELL_WORD_SIZE(TRANSFER_ID_SIZE_MAX)];
     enum sg_err err = state_transfer_removed(v->rows, id, &was);
 
@@ -259,6 +262,11 @@ static bool fail_missing(struct view *v, struct span id, const char *text)
         (void)snprintf(file, sizeof file, "%s file %llu",
                        was.state == TRANSFER_SEALED ? "sent in" : "not sent with",
                        (unsigned long long)was.file);
+    }
+    if (was.status != PAYMENT_NONE) {
+        size_t n = was.file != 0 ? strlen(file) : 0;
+        (void)snprintf(file + n, sizeof file - n, "%swith the final status %s", n > 0 ? ", " : "",
+                       payment_status_name(was.status));
     }
     return view_fail(
         v, SG_CONFLICT,
