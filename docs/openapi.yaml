@@ -177,7 +177,7 @@ paths:
         description: Only payments with this status, such as rejected, unknown or settled.
         schema:
           type: string
-          enum: [scheduled, held, sending, cancelled, rejected, unknown, pended, sent, settled, returned, disputed, reversed]
+          enum: [scheduled, held, sending, cancelled, rejected, unknown, pended, sent, settled, returned, disputed, reversed, paid_elsewhere]
       - name: from
         in: query
         required: false
@@ -297,7 +297,7 @@ paths:
     delete:
       operationId: deleteTransfersAbaId
       tags: [payments]
-      summary: Cancel a payment that is not in a file yet
+      summary: Cancel a payment that is not in a file yet, or that the bank rejected
       description: Needs the role `submit`.
       parameters:
       - name: aba
@@ -517,7 +517,7 @@ paths:
       - name: id
         in: path
         required: true
-        description: ID of the payment.
+        description: ID of the payment, unless --all is given.
         schema: {type: string}
       requestBody:
         required: false
@@ -541,6 +541,179 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Proposed'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/held/{aba}/release:
+    post:
+      operationId: postHeldAbaRelease
+      tags: [cluster]
+      summary: Release all held payments that pass the filters, except those that wait for screening
+      description: Needs the role `release`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                restored: {type: boolean, description: Only payments that a restore has held.}
+                originator: {type: string, description: Only payments of this originator.}
+                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that submit gave it.'}
+                reason: {type: string, description: Why they may be paid.}
+                dry_run: {type: boolean, description: 'Count the payments and dollars, and change nothing.'}
+      responses:
+        '200':
+          description: A change to a shard that is committed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Done'}
+        '202':
+          description: 'Four eyes apply: a second person must approve it first.'
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Proposed'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/transfers/{aba}/{id}/mark-paid:
+    post:
+      operationId: postTransfersAbaIdMarkPaid
+      tags: [payments]
+      summary: Record that held or canceled payments were paid outside this cluster
+      description: Needs the role `release`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      - name: id
+        in: path
+        required: true
+        description: ID of the payment, unless --all is given.
+        schema: {type: string}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason: {type: string, description: 'How it was paid, and who says so.'}
+      responses:
+        '200':
+          description: A change to a shard that is committed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Done'}
+        '202':
+          description: 'Four eyes apply: a second person must approve it first.'
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Proposed'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/held/{aba}/mark-paid:
+    post:
+      operationId: postHeldAbaMarkPaid
+      tags: [cluster]
+      summary: Record all held payments that pass the filters as paid outside this cluster
+      description: Needs the role `release`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                restored: {type: boolean, description: Only payments that a restore has held.}
+                originator: {type: string, description: Only payments of this originator.}
+                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that submit gave it.'}
+                reason: {type: string, description: 'How they were paid, and who says so.'}
+                dry_run: {type: boolean, description: 'Count the payments and dollars, and change nothing.'}
+      responses:
+        '200':
+          description: A change to a shard that is committed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Done'}
+        '202':
+          description: 'Four eyes apply: a second person must approve it first.'
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Proposed'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/open-items/{aba}:
+    get:
+      operationId: getOpenItemsAba
+      tags: [cluster]
+      summary: List the payments that need an operator, with their dollars and the next command
+      description: Needs the role `read`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      - name: stale
+        in: query
+        required: false
+        description: Read from any replica, without a quorum; the answer may be out of date.
+        schema: {type: boolean}
+      responses:
+        '200':
+          description: A shard's open items.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/OpenItemList'}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/open-items/{aba}/{id}/acknowledge:
+    post:
+      operationId: postOpenItemsAbaIdAcknowledge
+      tags: [cluster]
+      summary: End an open item whose cause stays
+      description: Needs the role `release`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      - name: id
+        in: path
+        required: true
+        description: ID of the item in 'open-items list'.
+        schema: {type: string}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason: {type: string, description: Why nothing more is to be done.}
+      responses:
+        '200':
+          description: A change to a shard that is committed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Done'}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/refuse:
     post:
@@ -966,6 +1139,11 @@ paths:
         required: false
         description: Why it is canceled; recorded in the shard's events.
         schema: {type: string}
+      - name: dry_run
+        in: query
+        required: false
+        description: Show the payments and dollars, and change nothing.
+        schema: {type: boolean}
       responses:
         '200':
           description: A change to a shard that is committed.
@@ -1195,11 +1373,52 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Proposed'}
         default: {$ref: '#/components/responses/Problem'}
+  /v1/files/{aba}/{file}/take:
+    post:
+      operationId: postFilesAbaFileTake
+      tags: [files]
+      summary: Fence a file and download it, to deliver it by hand when the bank's server is down
+      description: Needs the role `release`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      - name: file
+        in: path
+        required: true
+        description: Name or number of the file.
+        schema: {type: string}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                undo: {type: boolean, description: 'Give back a file that was not delivered, so that it is uploaded.'}
+                reason: {type: string, description: Why it is taken or given back; recorded in the shard's events.}
+                dry_run: {type: boolean, description: 'Show the payments and dollars, and change nothing.'}
+      responses:
+        '200':
+          description: A change to a shard that is committed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Done'}
+        '202':
+          description: 'Four eyes apply: a second person must approve it first.'
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Proposed'}
+        default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/resolve:
     post:
       operationId: postFilesAbaFileResolve
       tags: [files]
-      summary: Settle an upload with an unknown outcome, after asking the bank
+      summary: Record a delivery by hand, or settle an upload with an unknown outcome
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -1226,6 +1445,7 @@ paths:
                   enum: [uploaded, abandoned]
                   description: uploaded if the bank has the file; abandoned if not, which cancels its payments.
                 reason: {type: string, description: 'Who at the bank said so, and when.'}
+                dry_run: {type: boolean, description: 'Show the payments and dollars, and change nothing.'}
             example: {reason: asked for by treasury, as: uploaded}
       responses:
         '200':
@@ -1355,6 +1575,7 @@ paths:
               required: [reason]
               properties:
                 reason: {type: string, description: 'Who at the bank said that it has no such file, and when.'}
+                dry_run: {type: boolean, description: 'Show the payments and dollars, and change nothing.'}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -1396,6 +1617,7 @@ paths:
               properties:
                 entries: {type: string, description: 'Only these payments, by ID or trace number.'}
                 reason: {type: string, description: What the bank said; recorded in the shard's events.}
+                dry_run: {type: boolean, description: 'Show the payments and dollars, and change nothing.'}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -1436,6 +1658,10 @@ paths:
               additionalProperties: false
               properties:
                 from: {type: integer, format: int64, minimum: 0, description: 'Continue here, the value of next in an answer with more.'}
+                originator: {type: string, description: Only payments of this originator.}
+                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that submit gave it.'}
+                reason: {type: string, description: Why they are reversed; kept in each reversal's metadata.}
+                dry_run: {type: boolean, description: 'Show the payments and dollars, and change nothing.'}
       responses:
         '200':
           description: The progress of reversing a file. While `more` is true, repeat the request with `from`.
@@ -5065,6 +5291,10 @@ components:
           maxLength: 64
           description: The id of a payment that got a notification of change (NOC), to send the next one with the corrected data.
           examples: [acme-0014]
+        consent:
+          type: [boolean, 'null']
+          description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version 3.'
+          examples: [true]
     FollowUpTransfer:
       description: A reversal, retry or correction, which takes its other fields from the original. The id is required unless the header Idempotency-Key
         gives it. A null means that the field is absent.
@@ -5207,6 +5437,10 @@ components:
           maxLength: 64
           description: The id of a payment that got a notification of change (NOC), to send the next one with the corrected data.
           examples: [acme-0014]
+        consent:
+          type: [boolean, 'null']
+          description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version 3.'
+          examples: [true]
       not:
         properties:
           reverses: {type: 'null'}
@@ -5271,6 +5505,7 @@ components:
           enum: [cancelled, abandoned, held]
           description: Present if the payment is accepted but will not go out as things stand.
         note: {type: string, description: A warning about an accepted payment.}
+        duplicate_of: {type: string, description: The id or name of the NACHA file that this payment's batch repeats.}
         stream: {type: string, description: 'The stream that takes it, if the shard has streams.'}
         next_window: {$ref: '#/components/schemas/NextWindow', description: The window that will take it.}
         effective_date: {type: string, format: date, description: The effective entry date that it will get.}
@@ -5349,6 +5584,7 @@ components:
           enum: [cancelled, abandoned, held]
           description: Present if the payment is accepted but will not go out as things stand.
         note: {type: string, description: A warning about an accepted payment.}
+        duplicate_of: {type: string, description: The id or name of the NACHA file that this payment's batch repeats.}
         stream: {type: string, description: 'The stream that takes it, if the shard has streams.'}
         next_window: {$ref: '#/components/schemas/NextWindow', description: The window that will take it.}
         effective_date: {type: string, format: date, description: The effective entry date that it will get.}
@@ -5426,7 +5662,7 @@ components:
     PaymentStatus:
       description: Whether a payment's money has moved. See reference/statuses.md.
       type: string
-      enum: [scheduled, held, sending, cancelled, rejected, unknown, pended, sent, settled, returned, disputed, reversed]
+      enum: [scheduled, held, sending, cancelled, rejected, unknown, pended, sent, settled, returned, disputed, reversed, paid_elsewhere]
     ItemSummary:
       description: A return or NOC of a payment. Only `item` remains after its retention.
       type: object
@@ -5499,6 +5735,8 @@ components:
         hold: {type: boolean, description: Accept the payment but keep it out of files until 'transfers release'; not allowed with reverses.}
         corrects: {type: string, description: 'The id of a payment that got a notification of change (NOC), to send the next one with the corrected
             data.'}
+        consent: {type: boolean, description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version
+            3.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
         status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
@@ -5519,6 +5757,7 @@ components:
         cancelled_index: {type: integer, format: int64, description: The log index of its cancellation.}
         held_index: {type: integer, format: int64, description: The log index of its hold or quarantine.}
         held_why: {type: string, description: Why it is held or quarantined.}
+        duplicate_of: {type: string, description: The id of the NACHA file whose batch this payment's batch repeats.}
         held_until: {type: string, format: date-time, description: When its hold expires.}
         refused_why: {type: string, description: Why it was refused after a hold.}
         reversed_by: {type: string, description: The id of its reversal.}
@@ -5590,6 +5829,8 @@ components:
         hold: {type: boolean, description: Accept the payment but keep it out of files until 'transfers release'; not allowed with reverses.}
         corrects: {type: string, description: 'The id of a payment that got a notification of change (NOC), to send the next one with the corrected
             data.'}
+        consent: {type: boolean, description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version
+            3.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
         status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
@@ -5610,6 +5851,7 @@ components:
         cancelled_index: {type: integer, format: int64, description: The log index of its cancellation.}
         held_index: {type: integer, format: int64, description: The log index of its hold or quarantine.}
         held_why: {type: string, description: Why it is held or quarantined.}
+        duplicate_of: {type: string, description: The id of the NACHA file whose batch this payment's batch repeats.}
         held_until: {type: string, format: date-time, description: When its hold expires.}
         refused_why: {type: string, description: Why it was refused after a hold.}
         reversed_by: {type: string, description: The id of its reversal.}
@@ -5697,6 +5939,8 @@ components:
         hold: {type: boolean, description: Accept the payment but keep it out of files until 'transfers release'; not allowed with reverses.}
         corrects: {type: string, description: 'The id of a payment that got a notification of change (NOC), to send the next one with the corrected
             data.'}
+        consent: {type: boolean, description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version
+            3.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
         status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
@@ -5717,6 +5961,7 @@ components:
         cancelled_index: {type: integer, format: int64, description: The log index of its cancellation.}
         held_index: {type: integer, format: int64, description: The log index of its hold or quarantine.}
         held_why: {type: string, description: Why it is held or quarantined.}
+        duplicate_of: {type: string, description: The id of the NACHA file whose batch this payment's batch repeats.}
         held_until: {type: string, format: date-time, description: When its hold expires.}
         refused_why: {type: string, description: Why it was refused after a hold.}
         reversed_by: {type: string, description: The id of its reversal.}
@@ -5793,6 +6038,35 @@ components:
         file: {type: integer, format: int64, description: 'The number of the file that it concerns, or 0.'}
         window: {type: string, description: 'The name of the window that was closed, or empty.'}
         text: {type: string, description: 'A remark, or empty.'}
+        payments: {$ref: '#/components/schemas/Money', description: The payments that it moves or decides.}
+        dry_run: {type: boolean, description: True if nothing was changed.}
+    OpenItem:
+      description: Money that has not moved as its sender expects, and needs an operator.
+      type: object
+      required: [debit_cents, credit_cents, entries, id, kind, since, text, why, command]
+      properties:
+        debit_cents: {type: integer, format: int64, description: 'The sum of the debits, in cents.'}
+        credit_cents: {type: integer, format: int64, description: 'The sum of the credits, in cents.'}
+        entries: {type: integer, format: int64, description: The number of payments.}
+        id: {type: string, description: 'Its kind, with its file''s number if it has one.'}
+        kind: {type: string, description: The name of its kind.}
+        since:
+          type: [string, 'null']
+          format: date-time
+          description: When it opened.
+        text: {type: string, description: A sentence with its count and dollars.}
+        why: {type: string, description: 'The cause, or empty.'}
+        command: {type: string, description: The command to run next.}
+    OpenItemList:
+      description: A shard's open items.
+      type: object
+      required: [v, open_items]
+      properties:
+        v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
+        open_items:
+          type: array
+          items: {$ref: '#/components/schemas/OpenItem'}
+          description: Those that are not acknowledged.
     Proposed:
       description: A change to a shard that a second person must approve. Nothing is done yet.
       type: object
@@ -5808,7 +6082,7 @@ components:
       description: A shard's money over a period. pending_before + accepted + requeued = cancelled + in_files + pending.
       type: object
       required: [v, date, from, until, since, adds_up, pending_before, accepted, cancelled, in_files, pending, held, quarantined, on_hold, abandoned,
-        returned, requeued]
+        returned, requeued, rejected, paid_elsewhere]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
         date:
@@ -5838,7 +6112,9 @@ components:
         on_hold: {$ref: '#/components/schemas/Money', description: In files whose upload needs an operator's decision.}
         abandoned: {$ref: '#/components/schemas/Money', description: In files that were abandoned in the period.}
         returned: {$ref: '#/components/schemas/Money', description: Returned in the period.}
-        requeued: {$ref: '#/components/schemas/Money', description: Pending again because the bank rejected their file.}
+        requeued: {$ref: '#/components/schemas/Money', description: 'Pending again because the bank rejected their file, or it was withdrawn.'}
+        rejected: {$ref: '#/components/schemas/Money', description: 'In files, rejected by the bank, and not requeued.'}
+        paid_elsewhere: {$ref: '#/components/schemas/Money', description: 'Canceled here, and recorded as paid outside this cluster.'}
     Limit:
       description: One originator's use of an exposure limit.
       type: object
@@ -5930,7 +6206,7 @@ components:
     FileResolution:
       description: An operator's decision about an upload that is being carried out.
       type: string
-      enum: [uploaded, abandoned, resend]
+      enum: [uploaded, abandoned, resend, taken]
     ConfirmWith:
       description: How the bank confirms a file.
       type: string
@@ -6091,6 +6367,8 @@ components:
           type: [string, 'null']
           format: date-time
           description: When a direct upload began.
+        taken_at: {type: string, format: date-time, description: When it was fenced for delivery by hand.}
+        withdrawn: {type: boolean, description: It has a payment that is no longer allowed. Its other payments go into a new file.}
         sent_again: {type: string, description: 'The reason given for sending it again, or empty.'}
         reason: {type: string, description: 'Why it is on hold or abandoned, or empty.'}
         evidence:
@@ -6145,7 +6423,7 @@ components:
           description: Its batches, or null if the node cannot read its bytes.
         waits:
           type: [string, 'null']
-          description: Why nothing of the shard is being uploaded.
+          description: Why the file is not at the bank yet, such as the last error of its upload.
         sent_bytes:
           type: [integer, 'null']
           format: int64
@@ -6203,6 +6481,8 @@ components:
         hold: {type: boolean, description: Accept the payment but keep it out of files until 'transfers release'; not allowed with reverses.}
         corrects: {type: string, description: 'The id of a payment that got a notification of change (NOC), to send the next one with the corrected
             data.'}
+        consent: {type: boolean, description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version
+            3.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
         status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
@@ -6223,6 +6503,7 @@ components:
         cancelled_index: {type: integer, format: int64, description: The log index of its cancellation.}
         held_index: {type: integer, format: int64, description: The log index of its hold or quarantine.}
         held_why: {type: string, description: Why it is held or quarantined.}
+        duplicate_of: {type: string, description: The id of the NACHA file whose batch this payment's batch repeats.}
         held_until: {type: string, format: date-time, description: When its hold expires.}
         refused_why: {type: string, description: Why it was refused after a hold.}
         reversed_by: {type: string, description: The id of its reversal.}
@@ -6371,7 +6652,7 @@ components:
     FileReversal:
       description: The progress of reversing a file. While `more` is true, repeat the request with `from`.
       type: object
-      required: [v, next, more, routing_number, file, entries, accepted, folded, rejected, without_money, requeued, refused]
+      required: [v, next, more, routing_number, file, entries, accepted, folded, rejected, without_money, requeued, payments, dry_run, refused]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
         next: {type: integer, format: int64, description: The value of `from` for the next page.}
@@ -6384,6 +6665,8 @@ components:
         rejected: {type: integer, format: int64, description: The number of payments that could not be reversed.}
         without_money: {type: integer, format: int64, description: 'The number of prenotes and zero-dollar entries, which need no reversal.'}
         requeued: {type: integer, format: int64, description: The number of payments that moved to another file.}
+        payments: {$ref: '#/components/schemas/Money', description: The new reversals.}
+        dry_run: {type: boolean, description: Whether nothing was changed.}
         refused:
           type: array
           items: {$ref: '#/components/schemas/RefusedReversal'}
@@ -6395,7 +6678,7 @@ components:
     ItemFault:
       description: Why an item is an exception.
       type: string
-      enum: [unreadable, unknown_trace, other_amount, other_receiver, returned_before, too_late, not_sent, reversed, for_a_person, requeued]
+      enum: [unreadable, unknown_trace, other_amount, other_receiver, returned_before, too_late, not_sent, reversed, for_a_person, requeued, offset]
     ItemRow:
       description: A return, notification of change (NOC) or exception.
       type: object
@@ -6726,13 +7009,14 @@ components:
     EventKind:
       description: The kind of an event.
       type: string
-      enum: [transfer.accepted, transfer.cancelled, transfer.held, transfer.released, transfer.refused, transfer.quarantined, settings.changed,
-        level.changed, leader.changed, key.changed, key.done, window.closed, window.missed, window.held, window.released, shard.held, shard.released,
-        file.held, file.released, window.sealed, file.sealed, file.same_day_late, file.refused, file.encrypted, file.claimed, file.staged, file.pushing,
-        file.resend, file.uploaded, file.abandoned, file.resolved, file.confirmed, file.answered, file.attempt_abandoned, file.hold, file.verified,
-        file.removed, retention.exported, file.cancel_wanted, file.resolving, proposal.made, proposal.approved, proposal.rejected, webhook.failing,
-        webhook.recovered, webhook.given_up, webhook.reset, inbound.stored, inbound.same, inbound.changed, inbound.failed, inbound.retried, inbound.incoming,
-        inbound.done, transfer.returned, transfer.prenote_failed, transfer.changed, receiver.allowed, file.answer_recorded, file.requeued, file.reconciled,
+      enum: [transfer.accepted, transfer.stale, transfer.cancelled, transfer.held, transfer.released, transfer.refused, transfer.paid_elsewhere,
+        transfer.screened, transfer.quarantined, settings.changed, level.changed, leader.changed, key.changed, key.done, window.closed, window.missed,
+        window.held, window.released, shard.held, shard.released, file.held, file.released, window.sealed, file.sealed, file.same_day_late, file.refused,
+        file.encrypted, file.claimed, file.staged, file.pushing, file.resend, file.uploaded, file.abandoned, file.resolved, file.confirmed, file.answered,
+        file.attempt_abandoned, file.hold, file.verified, file.removed, retention.exported, file.cancel_wanted, file.resolving, proposal.made,
+        proposal.approved, proposal.rejected, webhook.failing, webhook.recovered, webhook.given_up, webhook.reset, inbound.stored, inbound.same,
+        inbound.changed, inbound.failed, inbound.retried, inbound.incoming, inbound.done, transfer.returned, transfer.prenote_failed, transfer.changed,
+        receiver.allowed, file.answer_recorded, file.taken, file.withdrawn, file.settled, open_item.opened, open_item.closed, file.requeued, file.reconciled,
         exception.opened, exception.resolved, alert]
     EventFields:
       description: The values that an event's text is made of, by name. Empty and zero values are left out.
@@ -6752,6 +7036,7 @@ components:
         text: {type: string, description: A sentence for people. Its wording may change.}
         fields: {$ref: '#/components/schemas/EventFields', description: 'The values that an event''s text is made of, by name. Empty and zero
             values are left out.'}
+        status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
         traceparent: {type: string, description: The W3C trace context of its payment.}
         transfer_id: {type: string, description: 'The payment''s id, if the event is about one payment.'}
         trace_number: {type: string, pattern: '^[0-9]{15}$', description: 'That payment''s trace number, if it had one at the time.'}
@@ -6786,6 +7071,7 @@ components:
         text: {type: string, description: A sentence for people. Its wording may change.}
         fields: {$ref: '#/components/schemas/EventFields', description: 'The values that an event''s text is made of, by name. Empty and zero
             values are left out.'}
+        status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
         traceparent: {type: string, description: The W3C trace context of its payment.}
         transfer_id: {type: string, description: 'The payment''s id, if the event is about one payment.'}
         trace_number: {type: string, pattern: '^[0-9]{15}$', description: 'That payment''s trace number, if it had one at the time.'}
@@ -6808,6 +7094,7 @@ components:
         text: {type: string, description: A sentence for people. Its wording may change.}
         fields: {$ref: '#/components/schemas/EventFields', description: 'The values that an event''s text is made of, by name. Empty and zero
             values are left out.'}
+        status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
         traceparent: {type: string, description: The W3C trace context of its payment.}
         transfer_id: {type: string, description: 'The payment''s id, if the event is about one payment.'}
         trace_number: {type: string, pattern: '^[0-9]{15}$', description: 'That payment''s trace number, if it had one at the time.'}
@@ -7843,6 +8130,7 @@ components:
         text: {type: string, description: 'What is wrong, and what to do.'}
         count: {type: integer, format: int64, description: The number of symptoms.}
         cause: {type: string, description: A key that is equal for the same cause on every node.}
+        deliberate: {type: boolean, description: 'An operator wants it so, and it does not make the cluster degraded.'}
         more:
           type: array
           items: {$ref: '#/components/schemas/Symptom'}
@@ -8041,6 +8329,10 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Risk'}
           description: The risk of each object in `changes`.
+        affected_shards:
+          type: array
+          items: {type: string, pattern: '^[0-9]{9}$'}
+          description: The shards whose accepted payments the change affects, as named in `warnings`.
         unnamed: {$ref: '#/components/schemas/Unnamed', description: 'The objects that a configuration file leaves out, and that therefore stay
             as they are.'}
         operation: {type: string, description: The id of the operation that it starts or cancels.}

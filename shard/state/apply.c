@@ -54,20 +54,11 @@ static enum sg_err apply_kind(struct apply *a)
         return apply_propose(a);
     case COMMAND_REJECT:
         return apply_reject(a);
-    case COMMAND_CLAIM:
-    case COMMAND_STAGED:
-    case COMMAND_UPLOADED:
-    case COMMAND_ABANDONED:
-    case COMMAND_HOLD:
-    case COMMAND_VERIFIED:
-    case COMMAND_FILE_CANCEL:
-    case COMMAND_RESOLVE:
-    case COMMAND_ALERT:
-    case COMMAND_PUSHING:
-    case COMMAND_RESEND:
-    case COMMAND_PROMISE:
-    case COMMAND_ENCRYPTED:
-    case COMMAND_TAKE:
+    /* clang-format off */
+    case COMMAND_CLAIM: case COMMAND_STAGED: case COMMAND_UPLOADED: case COMMAND_ABANDONED: case COMMAND_HOLD:
+    case COMMAND_VERIFIED: case COMMAND_FILE_CANCEL: case COMMAND_RESOLVE: case COMMAND_ALERT: case COMMAND_PUSHING:
+    case COMMAND_RESEND: case COMMAND_PROMISE: case COMMAND_ENCRYPTED: case COMMAND_TAKE:
+        /* clang-format on */
         return apply_file(a);
     case COMMAND_LEVEL:
         return apply_level(a);

@@ -2,6 +2,7 @@
 
 import datetime
 import os
+import urllib.request
 
 import plain_ach
 from bank import AchFile, Bank
@@ -148,7 +149,7 @@ def test_delivery_by_hand():
 
 
 def test_open_items_and_withdrawal():
-    with Cluster() as c:
+    with Cluster(http=True) as c:
         d = Desk(c, ack_forms=FORMS)
         first, second, other = transfers(A, 3, amount=1000)
         sent = d.send([first, second])
@@ -160,6 +161,8 @@ def test_open_items_and_withdrawal():
         same((len(d.bank.files()[-1].entries), c.ask("transfers", "show", A, other["id"])["file"]), (1, 3), "without the reversal")
         until("both are open", lambda: open_items(c) == {"rejected-1": (2, 2000), "stopped": (1, 1000)})
         c.run("status", "--check", status=7)
+        with urllib.request.urlopen(f"http://{c.leader(A).http}/metrics", timeout=30) as metrics:
+            check(b'shardgate_open_item_cents{kind="rejected"} 2000' in metrics.read(), "the metric")
         until("both are announced", lambda: {e["subject"] for e in events_of(c, "open_item.opened")} == {"rejected-1", "stopped"})
 
         c.run("transfers", "cancel", A, "undo")
@@ -169,7 +172,7 @@ def test_open_items_and_withdrawal():
         same(c.ask("files", "requeue", A, 1, "--dry-run")["payments"]["entries"], 1, "payments in the preview")
         same(status_of(c, second), "rejected", "after a dry run")
         c.run("open-items", "acknowledge", A, "rejected-1", "--reason", "paid by check")
-        c.run("status", "--check")
+        c.wait_untroubled()
         c.hashes_equal(A)
 
 

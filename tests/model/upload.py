@@ -3,7 +3,7 @@
 
 Two leaders, of which the first may stand still at any moment and go on later, or be dead; a
 server that carries out requests whenever it likes, also those whose sender has given up; a bank
-that takes the file as soon as it is there; people who cancel, or decide about a hold by what the
+that takes the file as soon as it is there; people who cancel, take the file for delivery by hand, or decide about a hold by what the
 bank tells. After each event: never twice, never half (but for class direct), never recorded
 and missing, and somebody always has something to do until the file rests. Leaders walk by the
 table of steps.txt, which is the program's (test_shard_upload_model).
@@ -20,7 +20,7 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 TERMS = 2
-RESTS = ("uploaded", "resolved", "abandoned", "hold")
+RESTS = ("uploaded", "resolved", "abandoned", "hold", "fenced", "by_hand")
 
 Row = collections.namedtuple("Row", "state attempt pushed cancel word")  # What the log says.
 Leader = collections.namedtuple("Leader", "step attempt view waits may_push settled saw_final")
@@ -53,6 +53,8 @@ def along(*steps):
 
 
 def end_by_word(row):
+    if row.word == "take":
+        return Row("fenced", row.attempt, False, False, None)
     if row.word == "resend":
         return Row("sealed", row.attempt, False, False, None)
     return Row("resolved" if row.word == "uploaded" else "abandoned", row.attempt, row.pushed, False, None)
@@ -271,6 +273,16 @@ def leader_moves(kind, w):
                 yield f"{who}: {what}", after
 
 
+def take_moves(kind, w):
+    """'files take', in the place of a cancel. A staged copy of class full is withdrawn before the fence stands."""
+    row = w.row
+    is_safe = row.state == "staged" and not row.pushed and (kind != "full" or MISTAKE == "fenced while staged")
+    if row.state in ("sealed", "claimed") or is_safe:
+        yield "fenced at once", w._replace(cancels=0, row=row._replace(state="fenced"))
+    elif row.state == "staged" and kind == "full":
+        yield "a fence is wanted", w._replace(cancels=0, row=row._replace(cancel=True, word="take"))
+
+
 def people_moves(kind, w):
     row = w.row
     if w.cancels and not row.cancel:
@@ -278,6 +290,10 @@ def people_moves(kind, w):
             yield "cancelled at once", w._replace(cancels=0, row=row._replace(state="abandoned"))
         elif row.state == "staged" and kind == "full":
             yield "a cancel is wanted", w._replace(cancels=0, row=row._replace(cancel=True))
+        yield from take_moves(kind, w)
+    if row.state == "fenced":
+        yield "delivered by hand", w._replace(taken=w.taken + 1, row=row._replace(state="by_hand"))
+        yield "given back", w._replace(row=row._replace(state="sealed"))
     if w.words and row.state == "hold":
         has_it = w.taken > 0 or "F" in w.names
         for word in ["uploaded"] if has_it else ["abandoned", "resend"]:
@@ -347,7 +363,7 @@ def main():
     global MISTAKE
     failed = False
     cases = [(None, "full"), (None, "hold"), (None, "direct"), ("answer believed", "full"),
-             ("pushed again", "hold"), ("pushing forgotten", "hold")]
+             ("pushed again", "hold"), ("pushing forgotten", "hold"), ("fenced while staged", "full")]
     for MISTAKE, kind in cases:
         count, trace = explore(kind)
         is_right = (trace is None) == (MISTAKE is None)

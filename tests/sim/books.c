@@ -10,6 +10,7 @@
 #include "shard/ach/verify/verify_part.h"
 #include "shard/engine/engine.h"
 #include "tests/sim/returned.h"
+#include "shard/state/open/items.h"
 
 #define NOTICE_DELAY_MAX_US 1500000u
 #define LOOK_US 50000u
@@ -27,6 +28,7 @@ struct notice {
 };
 
 struct books {
+    struct in_hand hand;
     struct bytes intents; /* struct intent * */
     struct bytes files;   /* struct book_file * */
     struct notice *notices;
@@ -233,8 +235,21 @@ static struct book_entry read_entry(struct sim *s, const struct ach_parsed_batch
     return out;
 }
 
+bool books_have_payments(const struct sim *s)
+{
+    return s->books != NULL && count_of(&s->books->intents) > 0;
+}
+
+struct in_hand *books_in_hand(struct sim *s)
+{
+    return &s->books->hand;
+}
+
 void books_take(struct sim *s, const struct delivery *d, const struct ach_parsed *file)
 {
+    if (s->books->hand.name[0] != '\0' && strcmp(d->name, s->books->hand.name) == 0) {
+        sim_fail(s, "I-49", "a leader has delivered file %s, which is taken for delivery by hand", d->name);
+    }
     static const enum file_answer answers[] = {FILE_ANSWER_ACKNOWLEDGED, FILE_ANSWER_ACKNOWLEDGED,
                                                FILE_ANSWER_ACKNOWLEDGED, FILE_ANSWER_ACKNOWLEDGED,
                                                FILE_ANSWER_REJECTED,     FILE_ANSWER_REJECTED,
@@ -309,6 +324,28 @@ void books_begin(struct sim *s)
 
 /* --- At the end ---------------------------------------------------------------------------------- */
 
+/* I-50: what the bank has rejected or pended stands in an open item of its file. */
+static void check_is_open(struct sim *s, const struct intent *p)
+{
+    struct sim_host *h = rows_reference(s, BOOKS_SHARD);
+    struct rows_read r;
+    struct transfer_row row;
+    struct open_item *items = NULL;
+    size_t count = 0;
+    if (h == NULL || !h->up || !rows_read_begin(&r, h, BOOKS_SHARD)) {
+        return;
+    }
+    bool is_silent = state_transfer_by_id(&r.rows, span_str(p->id), &r.arena, &row) == SG_OK &&
+                     row.file != 0 && state_open_items(&r.rows, &r.arena, &items, &count) == SG_OK;
+    for (size_t i = 0; is_silent && i < count; i++) {
+        is_silent = items[i].number != row.file;
+    }
+    rows_read_end(&r);
+    if (is_silent) {
+        sim_fail(s, "I-50", "%s is not paid, and no open item names its file", p->id);
+    }
+}
+
 static void shown(struct client_call *c, const struct reply *r)
 {
     static const struct {
@@ -326,6 +363,9 @@ static void shown(struct client_call *c, const struct reply *r)
     }
     status += strlen("\"status\":");
     status += strspn(status, " ");
+    if (strstr(status, "\"rejected\"") == status || strstr(status, "\"pended\"") == status) {
+        check_is_open(c->sim, p);
+    }
     for (size_t i = 0; i < sizeof claims / sizeof claims[0]; i++) {
         if (strncmp(status, claims[i].json, strlen(claims[i].json)) == 0 &&
             claims[i].has_moved != (p->balance_cents != 0)) {

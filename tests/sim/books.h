@@ -47,8 +47,19 @@ struct book_file {
     size_t entries_count;
 };
 
+/* The file that the operator knows to be fenced. The bank must not get it from a leader. */
+struct in_hand {
+    uint64_t asked;            /* The newest file that the operator has considered. */
+    uint64_t file;             /* The newest one that was in hand, */
+    char name[BANK_NAME_SIZE]; /* and its name while it is. */
+    unsigned looks_left;
+};
+struct in_hand *books_in_hand(struct sim *s);
+
 /* Is this run one with balances? Then all payments are the careless operator's. */
 bool books_are_kept(const struct sim *s);
+/* From the first payment on, the shard must fetch returns: otherwise a retry would state a false fact. */
+bool books_have_payments(const struct sim *s);
 void books_begin(struct sim *s);
 struct intent *books_new_intent(struct sim *s, int64_t meant_cents);
 /* Return a random one, more often a recent one, or NULL if there is none. */

@@ -8,6 +8,8 @@
 #define TRIES 6u
 #define NAMED_MAX 20u
 #define ID_SIZE 48
+#define WATCH_US 25000
+#define TAKEN_LOOKS 60
 
 /* Whether a command was refused does not matter: the bank's balances show what came of it. */
 static void ignore(struct client_call *c, const struct reply *r)
@@ -211,8 +213,55 @@ static void repair(void *arg)
     }
 }
 
+/* --- A file taken for delivery by hand (I-49) ------------------------------------------------------ */
+
+/* The operator takes the newest file, each at most once, keeps it for a while, and gives it back. */
+static void take_or_give_back(struct sim *s, const struct file_row *f)
+{
+    struct in_hand *hand = books_in_hand(s);
+    char number[24];
+    (void)snprintf(number, sizeof number, "%" PRIu64, f->seal.file);
+    if (f->taken_ms == 0) {
+        if (f->seal.file > hand->asked && f->state <= FILE_STAGED && !s->people.resting) {
+            hand->asked = f->seal.file;
+            if (hand->name[0] == '\0' && sim_below(s, 3) == 0) {
+                RUN(s, REQUEST_FILES_TAKE, "file", number, "reason", "the server is slow");
+            }
+        }
+    } else if (f->seal.file > hand->file && hand->name[0] == '\0') {
+        *hand = (struct in_hand){.asked = hand->asked, .file = f->seal.file, .looks_left = TAKEN_LOOKS};
+        (void)span_cstr(f->seal.name, hand->name, sizeof hand->name);
+    } else if (f->seal.file <= hand->file && (f->seal.file < hand->file || hand->name[0] == '\0') &&
+               sim_below(s, 20) == 0) {
+        RUN(s, REQUEST_FILES_TAKE, "file", number, "undo", "true", "reason", "the server is back");
+    }
+}
+
+static void watch_files(void *arg)
+{
+    struct sim *s = arg;
+    struct sim_host *h = rows_reference(s, BOOKS_SHARD);
+    struct in_hand *hand = books_in_hand(s);
+    struct rows_read r;
+    struct file_row *files = NULL;
+    size_t count = 0;
+    (void)sim_at(s, NULL, WATCH_US, watch_files, s);
+    if (hand->looks_left > 0 && --hand->looks_left == 0) {
+        hand->name[0] = '\0';
+    }
+    if (h == NULL || !h->up || !rows_read_begin(&r, h, BOOKS_SHARD)) {
+        return;
+    }
+    count = state_files_open_work(&r.rows, &r.arena, &files, &count) == SG_OK ? count : 0;
+    for (size_t i = 0; i < count; i++) {
+        take_or_give_back(s, &files[i]);
+    }
+    rows_read_end(&r);
+}
+
 void careless_begin(struct sim *s)
 {
+    (void)sim_at(s, NULL, 2000000, watch_files, s);
     (void)sim_at(s, NULL, 500000, pay, s);
     (void)sim_at(s, NULL, 2000000, repair, s);
 }

@@ -10,6 +10,7 @@
 #include "tests/sim/bank.h"
 #include "tests/sim/inbound.h"
 #include "tests/sim/rows.h"
+#include "tests/sim/books.h"
 
 #define GROW_US 200000 /* Sooner than anybody takes a file for still. */
 #define SMALL_BYTES 3000
@@ -41,7 +42,7 @@ void inbound_content(struct sim *s, unsigned shard, struct bytes *out)
 {
     static const char *const after[] = {"keep", "delete", "move /bank/seen"};
     char aba[ABA_TEXT_SIZE];
-    if (s->plan.inbound_every_ms > 0 && levels_are_raised(s)) {
+    if (s->plan.inbound_every_ms > 0 && (levels_are_raised(s) || books_have_payments(s))) {
         bytes_printf(out,
                      "    inbound: [{dir: /bank/out, match: \"%s-*\", after: %s, unpack: true, every: 2s}]\n",
                      aba_text(sim_shard_aba(shard), aba), after[shard % 3]);

@@ -132,11 +132,13 @@ static enum sg_err add_held(struct attention_list *l, const struct window_row *w
  * left, and only the newest that is done tells what still lies there. */
 static enum sg_err add_windows(struct attention_list *l, const struct file_row *files, size_t files_count)
 {
-    struct window_row *w;
-    size_t count;
+    struct window_row *w = NULL;
+    size_t count = 0;
     char aba[ABA_TEXT_SIZE];
     bool is_later_done = false;
-    enum sg_err err = state_windows(l->rows, ATTENTION_WINDOWS_MAX, l->arena, &w, &count);
+    struct counters_row c;
+    enum sg_err err = store_get_counters(l->rows, &c);
+    err = err == SG_OK ? state_windows(l->rows, ATTENTION_WINDOWS_MAX, l->arena, &w, &count) : err;
     (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         if (w[i].state == WINDOW_MISSED && !is_later_done) {
@@ -144,7 +146,7 @@ static enum sg_err add_windows(struct attention_list *l, const struct file_row *
                 "was missed: its transfers go into the next one, or now with 'shardgate windows close %s'",
                 aba);
         }
-        if (w[i].left_behind_count > 0 && !is_later_done) {
+        if (w[i].left_behind_count > 0 && !is_later_done && c.pending_count > c.held.count) {
             add(l, "left behind", &w[i].id,
                 "left %" PRIu64
                 " due payments behind: 'shardgate events %s' says why. Remove the cause, or cancel them",

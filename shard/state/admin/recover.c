@@ -50,8 +50,8 @@ static struct span file_question(struct apply *a, const struct file_row *f, stru
 static enum sg_err hold_file(struct apply *a, struct file_row *f, struct span why)
 {
     f->cancel_wanted = false; /* Decided in the old cluster, which may have gone another way. */
-    f->resolve = FILE_RESOLVE_NONE;
     f->taken_ms = 0;
+    f->resolve = FILE_RESOLVE_NONE;
     f->attempts_count += f->attempts_count == 0;
     f->reason = file_question(a, f, why);
     if (f->state != FILE_HOLD) {

@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 
-#include "proto/base/fault.h"
 #include "shard/ach/calendar/forecast.h"
 #include "shard/state/holds/restored.h"
 #include "shard/state/inbound/answer.h"
@@ -66,8 +65,7 @@ static enum sg_err check_in_file(struct slice *s, const struct transfer_row *row
     reader.today = DAY_NONE;
     reader.settings = built;
     enum sg_err err = recheck_payment(&reader, row, t, &check);
-    bool is_stopped =
-        err == SG_OK && check.why != NULL && check.needs_person && !FAULT_BUG("built-unchecked");
+    bool is_stopped = err == SG_OK && check.why != NULL && check.needs_person;
     struct review_sum *sum = is_stopped ? sum_of_file(s->scan, row->file) : NULL;
     if (sum != NULL) {
         count(sum, t, check.why);

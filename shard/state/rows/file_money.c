@@ -1,5 +1,6 @@
 #include "shard/state/rows/file_money.h"
 #include "shard/state/rows/counters.h"
+#include "proto/base/fault.h"
 
 struct money file_money(const struct file_row *f)
 {
@@ -41,7 +42,7 @@ static enum open_kind kind_of(const struct file_row *f)
     if (f->answer == FILE_ANSWER_PARTLY) {
         return OPEN_PARTLY_REJECTED;
     }
-    if (f->answer == FILE_ANSWER_PENDED) {
+    if (f->answer == FILE_ANSWER_PENDED && !FAULT_BUG("pended-in-silence")) {
         return OPEN_PENDED;
     }
     return file_rejected(f).count > 0 ? OPEN_REJECTED : OPEN_NONE;

@@ -25,6 +25,26 @@ static void say_payments(const struct view *v, uint64_t file, const uint64_t *me
     }
 }
 
+static void say_inbound(const struct command *c, struct bytes *words)
+{
+    char sum[2 * SHA256_SIZE + 1];
+    bytes_printf(words, "file of the bank ");
+    bytes_append_span(words, c->inbound.name);
+    bytes_printf(words, ", %llu bytes with the SHA-256 %s", (unsigned long long)c->inbound.size_bytes,
+                 hex_text(span_of(&c->inbound.sha256, SHA256_SIZE), sum));
+    if (c->inbound.kind != INBOUND_AUTO) {
+        bytes_printf(words, ", to be read as %s", inbound_kind_name(c->inbound.kind));
+    }
+}
+
+static void say_bulk(const struct command *c, struct bytes *words)
+{
+    bytes_printf(words, "all payments held%s%s" SPAN_FMT "%s" SPAN_FMT,
+                 c->bulk.is_restored ? " by a restore" : "",
+                 c->bulk.originator.n > 0 ? ", of originator " : "", SPAN_ARG(c->bulk.originator),
+                 c->bulk.submitted_file.n > 0 ? ", of file " : "", SPAN_ARG(c->bulk.submitted_file));
+}
+
 /* What would be done, in words: the numbers that whoever approves must compare. Ids and reasons are as
  * somebody typed them, so it is text only when view_text() has made it so. */
 static json_t *act_text(const struct view *v, const struct proposal_row *p)
@@ -60,14 +80,7 @@ static json_t *act_text(const struct view *v, const struct proposal_row *p)
                                             : ", its payment stays as it is");
         reason = c.decide.reason;
     } else if (c.kind == COMMAND_INBOUND) {
-        char sum[2 * SHA256_SIZE + 1];
-        bytes_printf(&words, "file of the bank ");
-        bytes_append_span(&words, c.inbound.name);
-        bytes_printf(&words, ", %llu bytes with the SHA-256 %s", (unsigned long long)c.inbound.size_bytes,
-                     hex_text(span_of(&c.inbound.sha256, SHA256_SIZE), sum));
-        if (c.inbound.kind != INBOUND_AUTO) {
-            bytes_printf(&words, ", to be read as %s", inbound_kind_name(c.inbound.kind));
-        }
+        say_inbound(&c, &words);
     } else if (c.kind == COMMAND_REQUEUE) {
         say_payments(v, c.requeue.file, c.requeue.members, c.requeue.members_count, &a, &words);
         bytes_printf(&words, " go with the next file");
@@ -78,10 +91,7 @@ static json_t *act_text(const struct view *v, const struct proposal_row *p)
                      c.answer.answer == FILE_ANSWER_REJECTED ? "rejected" : "accepted");
         reason = c.answer.reason;
     } else if (c.kind == COMMAND_BULK) {
-        bytes_printf(&words, "all payments held%s%s" SPAN_FMT "%s" SPAN_FMT,
-                     c.bulk.is_restored ? " by a restore" : "",
-                     c.bulk.originator.n > 0 ? ", of originator " : "", SPAN_ARG(c.bulk.originator),
-                     c.bulk.submitted_file.n > 0 ? ", of file " : "", SPAN_ARG(c.bulk.submitted_file));
+        say_bulk(&c, &words);
         reason = c.bulk.reason;
     } else if (c.kind == COMMAND_TAKE) {
         bytes_printf(&words, "file %llu is %s", (unsigned long long)c.file.file,

@@ -101,9 +101,19 @@ static const char *const command_names[COMMAND_KINDS] = {
     [COMMAND_REVIEW] = "review",
 };
 
-/* About what came from the bank. */
+/* About what came from the bank, and about repairs. */
 static json_t *answer_summary(const struct command *c)
 {
+    if (c->kind == COMMAND_TAKE) {
+        return json_sprintf("file %llu", (unsigned long long)c->file.file);
+    }
+    if (c->kind == COMMAND_BULK) {
+        return json_string(c->bulk.is_step ? "next step" : "held payments");
+    }
+    if (c->kind == COMMAND_REVIEW) {
+        return json_sprintf("%s %llu", c->review.kind == OPEN_NONE ? "file" : open_kinds[c->review.kind].name,
+                            (unsigned long long)c->review.number);
+    }
     if (c->kind == COMMAND_DECIDE) {
         return json_sprintf("item %llu", (unsigned long long)c->decide.item);
     }
@@ -190,14 +200,10 @@ static json_t *command_summary(const struct command *c)
     case COMMAND_DECIDE:
     case COMMAND_REQUEUE:
     case COMMAND_ANSWER:
-        return answer_summary(c);
     case COMMAND_TAKE:
-        return json_sprintf("file %llu", (unsigned long long)c->file.file);
     case COMMAND_BULK:
-        return json_string(c->bulk.is_step ? "next step" : "held payments");
     case COMMAND_REVIEW:
-        return json_sprintf("%s %llu", c->review.kind == OPEN_NONE ? "file" : open_kinds[c->review.kind].name,
-                            (unsigned long long)c->review.number);
+        return answer_summary(c);
     case COMMAND_SEAL_STEP:
         return json_sprintf("file %llu from %u", (unsigned long long)c->seal_step.file, c->seal_step.from);
     case COMMAND_PROMISE:
