@@ -250,7 +250,9 @@ def test_every_code_of_every_account():
         sent = d.send([transfer(A, account_type=a, side=s) for _ in codes + others for a, s in kinds])
         by_kind = sorted(range(len(sent.entries)), key=lambda i: sent.entries[i].code)
         code_of = {place: (codes + others)[i % len(codes + others)] for i, place in enumerate(by_kind)}
-        d.put(returned(sent.data, [(place, code, "", None) for place, code in code_of.items()]))
+        corrected = {"C01": "4711", "C02": "091000019", "C03": "091000019   4711", "C05": "32", "C06": f"{'4711':20}32",
+                     "C07": f"091000019{'4711':17}32"}
+        d.put(returned(sent.data, [(place, code, corrected.get(code, ""), None) for place, code in code_of.items()]))
         told = [row for verb in ("returns", "changes", "exceptions") for row in c.ask(verb, "list", A, "--limit", 1000)[verb]]
         same({(r["transfer"], r["code"], r.get("fault")) for r in told},
              {(sent.entries[p].id, code, "for_a_person" if code in others else None) for p, code in code_of.items()}, "items")
@@ -295,7 +297,7 @@ def test_trace_numbers_that_are_kept():
     now -= datetime.timedelta(minutes=3 * (now.minute > 50))  # Four minutes of one day.
     one, other = transfers(A, 4, entry_description="AAA") + transfers(A, 1200), transfers(A, 2)
     with Cluster() as c:
-        d = Desk(c, trace_numbers="keep")
+        d = Desk(c, trace_numbers="keep", duplicate_files="allow")
         texts = [companys(now, 501, one), companys(now + datetime.timedelta(minutes=1), 502, other)]
         ids = [[r["id"] for r in c.ask("transfers", "submit", "-", given=text)["results"]] for text in texts]
         again = companys(now + datetime.timedelta(minutes=2), 1, one[3:5]).replace(f"0{A[:8]}0000002\n", f"0{A[:8]}0000001\n")

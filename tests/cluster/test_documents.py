@@ -53,15 +53,19 @@ class Reader:
                      "/var/lib/shardgate/data": "n1", "/var/lib/shardgate": "n1", "/mnt/old-disk/n1": "old-disk",
                      "/mnt/backup/demo-n1-20261224T131500Z.sgbackup": "n1.sgbackup"}
 
-    def types(self, begin, status=0, unless_empty=""):
-        """The next command of the documents that has these words. unless_empty: a column that is shown only with a value."""
+    def types(self, begin, status=0, unless_empty="", lost_race=lambda output: False):
+        """The next command of the documents that has these words. unless_empty: a column that is shown only with a value.
+        lost_race: says whether the cluster was faster than the command, and prepares for another try."""
         command, shown = next(pair for pair in self.left if f"shardgate {begin}" in pair[0])
         self.left.remove((command, shown))
         for there, here in self.here.items():
             command = command.replace(there, here)
         env = dict(os.environ, PATH=f"{BIN}:{os.environ['PATH']}", SHARDGATE_CONNECT=",".join(n.client for n in self.c.running()))
-        done = subprocess.run(command, shell=True, cwd=self.c.dir, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                              text=True, timeout=60, check=False)
+        for _ in range(3):
+            done = subprocess.run(command, shell=True, cwd=self.c.dir, env=env, stdout=subprocess.PIPE,
+                                  stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
+            if not lost_race(done.stdout):
+                break
         answered = shape(done.stdout.replace("test/", "demo/"))
         shown = shown if unless_empty in done.stdout else shown.replace(unless_empty, "")
         missing = [line for line in shape(shown) if line not in answered]
@@ -141,7 +145,15 @@ def operate(r, c):
     r.types("ping 127.0.0.1:7499", status=1)
     c.hashes_equal(A)
     c.lead(A, c.nodes[0])
-    r.types("shards pin")
+
+    def moved_by_itself(output):
+        """A leader follows a pin by itself, on a busy machine before the command asks it to."""
+        if "ALREADY_LEADER" in output:
+            c.run("shards", "unpin", A)
+            c.lead(A, c.nodes[0])
+        return "ALREADY_LEADER" in output
+
+    r.types("shards pin", lost_race=moved_by_itself)
     c.run("shards", "unpin", A)
     r.types("shards promote")
     r.types("journal dump", unless_empty="VOTE")

@@ -154,6 +154,10 @@ static enum sg_err on_propose(void *impl, struct proposal *p)
     e->proposal = p;
     bytes_set(&e->command, p->command);
     w->proposed_count++;
+    struct arena a = ARENA_INIT;
+    struct command c;
+    w->reviews_count += command_decode(p->command, &a, &c) == SG_OK && c.kind == COMMAND_REVIEW ? 1 : 0;
+    arena_release(&a);
     if (l == w->current && !l->is_dead) {
         *w->log_tail = e;
         w->log_tail = &e->next;

@@ -67,6 +67,7 @@ struct world {
     struct duty_clock_view clock; /* As the node compares it with the others'. */
     struct poster *poster;        /* Of leaders that are elected from now on; NULL: none. */
     size_t proposed_count;
+    size_t reviews_count;   /* Of those, the commands about open items. */
     uint64_t confirms_upto; /* A majority has the same rows up to this index; default: all. */
 
     struct world_file files[WORLD_FILES_MAX];

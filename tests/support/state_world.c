@@ -168,8 +168,11 @@ static void check_file(struct state_world *w, struct rows *rows, const struct fi
         live += attempts[i].staged && !attempts[i].abandoned && is_movable && is_of_today ? 1 : 0;
     }
     assert_in_range(live, 0, 1);
-    assert_int_equal(attempts_count, f->attempts_count);
-    if (state_is_final(known->state) && f->state != known->state) { /* Sent again. */
+    assert_int_equal(attempts_count + known->deliveries_by_hand, f->attempts_count);
+    if (known->is_said_delivered) {
+        assert_int_equal(f->state, FILE_UPLOADED);
+        known->is_said_delivered = false;
+    } else if (state_is_final(known->state) && f->state != known->state) { /* Sent again. */
         assert_int_equal(known->state, FILE_UPLOADED);
         assert_int_equal(f->state, FILE_SEALED);
         assert_true(f->resent.n > 0);

@@ -22,6 +22,8 @@ struct known_file {
     struct digest members;
     enum file_state state;
     bool verified;
+    bool is_said_delivered;      /* By the last command, although the file was canceled. */
+    uint32_t deliveries_by_hand; /* The first one counts as an attempt, and has no row. */
     uint32_t entries;
 };
 

@@ -183,13 +183,18 @@ static void print_reasons(const char *path, json_t *reasons)
         bytes_printf(&out, ":%" JSON_INTEGER_FORMAT ": ", json_integer_value(json_array_get(lines, 1)));
         table_clean(span_of(words, size), &out);
         if (more > 0) {
-            bytes_printf(&out, " (%" JSON_INTEGER_FORMAT " more: line%s", more, more == 1 ? "" : "s");
+            bytes_printf(&out, " (%" JSON_INTEGER_FORMAT " more", more);
+        }
+        size_t shown = json_array_size(lines) - 2;
+        if (shown > 0) {
+            bytes_printf(&out, ": line%s", shown == 1 ? "" : "s");
         }
         for (size_t i = 2; i < json_array_size(lines); i++) {
             bytes_printf(&out, "%s %" JSON_INTEGER_FORMAT, i == 2 ? "" : ",",
                          json_integer_value(json_array_get(lines, i)));
         }
-        bytes_printf(&out, "%s%s\n", more > LINES_SHOWN ? ", ..." : "", more > 0 ? ")" : "");
+        bytes_printf(&out, "%s%s\n", shown == LINES_SHOWN && more > LINES_SHOWN ? ", ..." : "",
+                     more > 0 ? ")" : "");
     }
     cli_write(span_bytes(&out));
     bytes_release(&out);
@@ -212,7 +217,9 @@ static void add_reason(json_t *reasons, struct bytes *words, const char *label, 
     }
     json_t *count = json_array_get(lines, 0);
     CHECK(json_integer_set(count, json_integer_value(count) + 1) == 0);
-    if (json_array_size(lines) < 2 + LINES_SHOWN) {
+    size_t size = json_array_size(lines);
+    if (size == 1 ||
+        (size < 2 + LINES_SHOWN && json_integer_value(json_array_get(lines, size - 1)) != (json_int_t)line)) {
         CHECK(json_array_append_new(lines, json_integer((json_int_t)line)) == 0);
     }
 }

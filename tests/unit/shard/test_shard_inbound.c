@@ -237,7 +237,7 @@ static void test_the_next_leader_goes_on(void **state)
         assert_int_equal(world_events(w, "inbound.stored"), 1);
         assert_null(world_find(w, BANK_INBOUND, "R1"));
         /* BEGIN, three pieces, two that were lost with their leader, STORED, REMOVED, and what stands in it. */
-        assert_in_range(w->proposed_count, 7, 11);
+        assert_in_range(w->proposed_count - w->reviews_count, 7, 11);
         world_free(w);
     }
 }

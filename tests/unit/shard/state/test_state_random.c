@@ -424,6 +424,11 @@ static void step_file(struct state_world *w)
     if (err == SG_OK && c.kind == COMMAND_CLAIM) {
         assert_false(had_token);
     }
+    if (err == SG_OK && c.kind == COMMAND_RESOLVE && c.file.as_uploaded && w->a.level >= LEVEL_STATUS) {
+        w->files[c.file.file - 1].is_said_delivered = file.state == FILE_ABANDONED;
+        w->files[c.file.file - 1].deliveries_by_hand +=
+            file.attempts_count == 0 && file.state != FILE_HOLD && file.state != FILE_UPLOADED ? 1 : 0;
+    }
 }
 
 static struct command_result decide(struct state_world *w, const struct command *act, uint64_t number,

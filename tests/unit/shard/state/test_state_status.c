@@ -42,7 +42,10 @@ static void before_the_bank_has_it(void **state)
     EXPECT("sending", .state = TRANSFER_SEALED, .file.state = FILE_STAGED, .file.was_attempted = true);
     EXPECT("held", .state = TRANSFER_SEALED, .file.state = FILE_HOLD);
     EXPECT("unknown", .state = TRANSFER_SEALED, .file.state = FILE_HOLD, .file.was_attempted = true);
-    EXPECT("cancelled", .state = TRANSFER_SEALED, .file.state = FILE_SEALED, .file.is_never_uploaded = true);
+    EXPECT("sending", .state = TRANSFER_SEALED, .file.state = FILE_SEALED, .file.is_never_uploaded = true);
+    EXPECT("sending", .state = TRANSFER_SEALED, .file.state = FILE_SEALED, .file.is_taken = true);
+    EXPECT("unknown", .state = TRANSFER_HELD, .is_restored = true);
+    EXPECT("paid_elsewhere", .state = TRANSFER_CANCELLED, .is_paid_elsewhere = true, .is_restored = true);
 }
 
 static void by_the_answers_of_the_bank(void **state)
@@ -71,7 +74,8 @@ static void by_the_payments_made_from_it(void **state)
 {
     (void)state;
     for (enum payment_status s = PAYMENT_NONE; s < PAYMENT_STATUSES; s++) {
-        bool has_moved = s == PAYMENT_SENT || s == PAYMENT_SETTLED || s == PAYMENT_DISPUTED;
+        bool has_moved =
+            s == PAYMENT_SENT || s == PAYMENT_SETTLED || s == PAYMENT_DISPUTED || s == PAYMENT_PAID_ELSEWHERE;
         bool may_have = s == PAYMENT_UNKNOWN || s == PAYMENT_PENDED;
         EXPECT(has_moved ? "reversed" : may_have ? "unknown" : "sent", UPLOADED, .reversal = s);
         EXPECT(has_moved ? "disputed" : may_have ? "unknown" : "returned", RETURNED("R01"), .dishonor = s);
@@ -90,26 +94,31 @@ static void every_status_against_every_action(void **state)
         const char *allowed;
         struct payment_facts facts;
     } rows[] = {
-        {PAYMENT_SCHEDULED, "----y------", {.state = TRANSFER_PENDING}},
-        {PAYMENT_HELD, "----y------", {.state = TRANSFER_HELD}},
-        {PAYMENT_SENDING, "----y------", {.state = TRANSFER_SEALED, .file.state = FILE_STAGED}},
-        {PAYMENT_CANCELLED, "----y------", {.state = TRANSFER_CANCELLED}},
-        {PAYMENT_REJECTED, "----yy-yyy-", {UPLOADED, .file.answer = FILE_ANSWER_REJECTED}},
-        {PAYMENT_UNKNOWN, "----y-y-yy-", {UPLOADED, .file.answer = FILE_ANSWER_PARTLY}},
+        {PAYMENT_SCHEDULED, "----y----------", {.state = TRANSFER_PENDING}},
+        {PAYMENT_HELD, "----y--------yy", {.state = TRANSFER_HELD}},
+        {PAYMENT_SENDING, "----y-------y--", {.state = TRANSFER_SEALED, .file.state = FILE_STAGED}},
+        {PAYMENT_CANCELLED, "----y--------yy", {.state = TRANSFER_CANCELLED}},
+        {PAYMENT_SENDING,
+         "----y-------yy-",
+         {.state = TRANSFER_SEALED, .file.state = FILE_SEALED, .file.is_taken = true}},
+        {PAYMENT_UNKNOWN, "----y--y-----yy", {.state = TRANSFER_HELD, .is_restored = true}},
+        {PAYMENT_PAID_ELSEWHERE, "----y----------", {.state = TRANSFER_CANCELLED, .is_paid_elsewhere = true}},
+        {PAYMENT_REJECTED, "----yy-yyy-y---", {UPLOADED, .file.answer = FILE_ANSWER_REJECTED}},
+        {PAYMENT_UNKNOWN, "----y-y-yy---y-", {UPLOADED, .file.answer = FILE_ANSWER_PARTLY}},
         {PAYMENT_UNKNOWN,
-         "----y--y---",
+         "----y--y-----y-",
          {.state = TRANSFER_SEALED, .file.state = FILE_HOLD, .file.was_attempted = true}},
-        {PAYMENT_PENDED, "----y---yy-", {UPLOADED, .file.answer = FILE_ANSWER_PENDED}},
-        {PAYMENT_SENT, "yy--y-yyyyy", {UPLOADED}},
+        {PAYMENT_PENDED, "----y---yy-----", {UPLOADED, .file.answer = FILE_ANSWER_PENDED}},
+        {PAYMENT_SENT, "yy--y-yyyyy----", {UPLOADED}},
         {PAYMENT_SENT,
-         "y-y-y---y-y",
+         "y-y-y---y-y----",
          {UPLOADED, .has_noc = true, .file.is_forwarded = true, .fetches_returns = true}},
-        {PAYMENT_SETTLED, "yy--y-yyyyy", {UPLOADED, .today = {DATED}}},
-        {PAYMENT_RETURNED, "-yyyy---y--", {UPLOADED, .is_returned = true, .has_noc = true}},
+        {PAYMENT_SETTLED, "yy--y-yyyyy----", {UPLOADED, .today = {DATED}}},
+        {PAYMENT_RETURNED, "-yyyy---y------", {UPLOADED, .is_returned = true, .has_noc = true}},
         {PAYMENT_DISPUTED,
-         "----y------",
+         "----y----------",
          {UPLOADED, .is_returned = true, .has_noc = true, .dishonor = PAYMENT_SENT}},
-        {PAYMENT_REVERSED, "--y-y------", {UPLOADED, .has_noc = true, .reversal = PAYMENT_SENT}},
+        {PAYMENT_REVERSED, "--y-y----------", {UPLOADED, .has_noc = true, .reversal = PAYMENT_SENT}},
     };
     unsigned walked = 1u << PAYMENT_NONE;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

@@ -186,9 +186,12 @@ static void test_resolve_said_twice(void **state)
     world_run(w, 10 * SECOND_MS);
     assert_int_equal(world_file_state(w, 1), FILE_ABANDONED);
     assert_int_equal(resolve(w, FILE_ABANDONED), SG_OK);
-    assert_int_equal(resolve(w, FILE_UPLOADED), SG_CONFLICT);
     assert_int_equal(world_release(w), 1);
     world_run(w, SECOND_MS);
+    /* The bank turns out to have the file after all. */
+    assert_int_equal(resolve(w, FILE_UPLOADED), SG_OK);
+    assert_int_equal(world_file_state(w, 1), FILE_UPLOADED);
+    assert_int_equal(resolve(w, FILE_ABANDONED), SG_CONFLICT);
     world_free(w);
 }
 

@@ -140,7 +140,7 @@ static void a_routing_number_is_a_word_or_an_option(void **state)
     (void)state;
     for (const struct verb_spec *v = verb_specs; v < verb_specs + verb_specs_count; v++) {
         const struct verb_arg *first = verb_word_arg(v, 0);
-        if (first == NULL ||
+        if (v->group == GROUP_HIDDEN || first == NULL ||
             (first->type != ARG_SHARD && first->type != ARG_FILE && first->type != ARG_TRANSFER)) {
             continue;
         }
