@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "shard/state/open/review.h"
 #include "shard/state/transfers/reversal.h"
 #include "tests/support/ach_sample.h"
 #include "tests/support/state_world.h"
@@ -431,6 +432,59 @@ static void step_file(struct state_world *w)
     }
 }
 
+/* Take a file for delivery by hand. No leader may claim it until it is given back. */
+static void step_take(struct state_world *w)
+{
+    struct command c = {.kind = COMMAND_TAKE,
+                        .file = {.file = w->files_count, .reason = span_str("by portal")}};
+    if (apply(w, &c).err == SG_OK) {
+        struct rows rows;
+        struct file_row file;
+        size_t attempts_count;
+        struct attempt_row *attempts;
+        state_rig_read(&w->a, &rows);
+        assert_int_equal(state_file(&rows, c.file.file, &w->arena, &file), SG_OK);
+        assert_int_equal(state_attempts_all(&rows, c.file.file, &w->arena, &attempts, &attempts_count),
+                         SG_OK);
+        state_rig_read_end(&rows);
+        w->files[c.file.file - 1].deliveries_by_hand |= file.taken_ms != 0 && attempts_count == 0 ? 1u : 0u;
+        struct command claim = {.kind = COMMAND_CLAIM, .file.file = c.file.file};
+        assert_int_equal(apply(w, &claim).err, SG_CONFLICT);
+        c.file.undo = true;
+        enum sg_err err = apply(w, &c).err;
+        assert_true(err == SG_OK || err == SG_CONFLICT);
+    }
+}
+
+static void step_bulk(struct state_world *w)
+{
+    struct command c = {.kind = COMMAND_BULK,
+                        .bulk = {.verdict = SCREEN_RELEASE, .reason = span_str("reviewed")}};
+    assert_int_equal(apply(w, &c).err, SG_OK);
+}
+
+/* Apply what the leader's review asks for, until it is content. */
+static void step_review(struct state_world *w)
+{
+    const struct zone utc = {0};
+    const struct review_clock clock = {&utc, STATE_RIG_TIME_MS(w->a.index + 1)};
+    enum sg_err err = SG_OK;
+    for (unsigned commands = 0; err == SG_OK; commands++) {
+        struct rows rows;
+        struct command c;
+        struct day settle_day;
+        struct review_scan scan = {.phase = PHASE_FILES};
+        assert_in_range(commands, 0, 4 * FILES_MAX);
+        state_rig_read(&w->a, &rows);
+        while (scan.phase != PHASE_DONE) {
+            assert_int_equal(review_scan(&rows, clock, &scan), SG_OK);
+        }
+        err = review_next(&rows, clock, &scan, &c, &settle_day);
+        state_rig_read_end(&rows);
+        assert_int_equal(err == SG_OK ? apply(w, &c).err : err, err == SG_OK ? SG_OK : SG_NOTFOUND);
+    }
+}
+
 static struct command_result decide(struct state_world *w, const struct command *act, uint64_t number,
                                     const char *by)
 {
@@ -531,6 +585,12 @@ static unsigned run(uint64_t seed, unsigned outcomes[OUTCOMES], unsigned done[CO
         }
         if (i % 40 > 35 && seed % 2 == 0) { /* The others show that old rows stay as they are. */
             step_expire(w);
+            state_check(w);
+        }
+        if (i % 20 == 10 && w->a.level >= LEVEL_STATUS) {
+            step_take(w);
+            step_bulk(w);
+            step_review(w);
             state_check(w);
         }
         step(w);

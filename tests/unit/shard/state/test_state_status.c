@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#include <string.h>
+
 #include "shard/state/transfers/actions.h"
 
 #define DATED 20780
@@ -178,6 +180,77 @@ static void return_codes_decide(void **state)
     REFUSES(ACTION_CORRECT, RETURNED("R10"), .has_noc = true);
 }
 
+static void consent_and_corrections(void **state)
+{
+    (void)state;
+    const struct retry_facts waiting[] = {
+        {PAYMENT_SCHEDULED, NULL}, {PAYMENT_HELD, NULL}, {PAYMENT_SENDING, NULL}};
+    REFUSES(ACTION_RETRY, RETURNED("R08"));
+    ALLOWS(ACTION_RETRY, RETURNED("R08"), .has_consent = true);
+    REFUSES(ACTION_RETRY, RETURNED("R07"), .has_consent = true);
+    ALLOWS(ACTION_CORRECT, RETURNED("R11"));
+    REFUSES(ACTION_CORRECT, RETURNED("R03"));
+    REFUSES(ACTION_CORRECT, RETURNED("R03"), .has_noc = true, .retries = {{PAYMENT_SENT, NULL}});
+    for (size_t i = 0; i < sizeof waiting / sizeof waiting[0]; i++) {
+        ALLOWS(ACTION_RETRY, RETURNED("R01"), .retries = {waiting[i]});
+        REFUSES(ACTION_RETRY, RETURNED("R01"), .fetches_returns = true, .retries = {waiting[i]});
+    }
+}
+
+/* Wrong advice pays twice too. NULL: the refusal gives the status and no next step. */
+static void advice_follows_the_status(void **state)
+{
+    (void)state;
+    static const struct {
+        enum payment_action action;
+        const char *advice;
+        struct payment_facts facts;
+    } rows[] = {
+        {ACTION_REVERSE, "transfers cancel", {.state = TRANSFER_PENDING}},
+        {ACTION_REVERSE, "files cancel", {.state = TRANSFER_SEALED, .file.state = FILE_SEALED}},
+        {ACTION_REVERSE, "files cancel", {.state = TRANSFER_SEALED, .file.state = FILE_HOLD}},
+        {ACTION_REVERSE, NULL, {.state = TRANSFER_CANCELLED}},
+        {ACTION_REVERSE, "files requeue", {UPLOADED, .file.answer = FILE_ANSWER_REJECTED}},
+        {ACTION_REVERSE, "When it has", {UPLOADED, .file.answer = FILE_ANSWER_PENDED}},
+        {ACTION_REVERSE, "Ask the bank, and record", {UPLOADED, .file.answer = FILE_ANSWER_PARTLY}},
+        {ACTION_REVERSE, "exceptions list", {UPLOADED, .has_return_exception = true}},
+        {ACTION_REVERSE, "A restore", {.state = TRANSFER_HELD, .is_restored = true}},
+        {ACTION_REVERSE,
+         "Record what the bank has",
+         {.state = TRANSFER_SEALED, .file.state = FILE_HOLD, .file.was_attempted = true}},
+        {ACTION_REVERSE,
+         "Its file was canceled",
+         {.state = TRANSFER_CANCELLED, .file.state = FILE_ABANDONED, .file.is_forwarded = true}},
+        {ACTION_RETRY, "mark-paid", {.state = TRANSFER_PENDING, .is_former_file_accepted = true}},
+        {ACTION_RETRY, "paid twice", {UPLOADED, .is_former_file_accepted = true}},
+        {ACTION_RETRY, NULL, {.state = TRANSFER_PENDING}},
+        {ACTION_RETRY, NULL, {.state = TRANSFER_SEALED, .file.state = FILE_HOLD}},
+        {ACTION_PAID_ELSEWHERE, "transfers hold", {.state = TRANSFER_PENDING}},
+        {ACTION_PAID_ELSEWHERE, NULL, {UPLOADED}},
+        {ACTION_RESEND, "windows release", {.state = TRANSFER_SEALED, .file.state = FILE_HOLD}},
+        {ACTION_TAKE, "windows release", {.state = TRANSFER_SEALED, .file.state = FILE_HOLD}},
+        {ACTION_TAKE, NULL, {UPLOADED}},
+        {ACTION_REQUEUE, "--reason", {UPLOADED}},
+        {ACTION_REQUEUE, "--reason", {UPLOADED, .today = {DATED}}},
+        {ACTION_REQUEUE, NULL, {UPLOADED, .file.answer = FILE_ANSWER_ACKNOWLEDGED}},
+        {ACTION_REQUEUE, NULL, {UPLOADED, .is_returned = true}},
+    };
+    struct arena a = ARENA_INIT;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const char *meaning = payment_status_meaning(payment_status(&rows[i].facts));
+        const char *refusal = action_refusal(rows[i].action, &rows[i].facts, &a);
+        assert_non_null(refusal);
+        const char *at = strstr(refusal, meaning);
+        assert_non_null(at);
+        const char *advice = at + strlen(meaning);
+        if (rows[i].advice == NULL ? advice[0] != '\0'
+                                   : advice[0] != '.' || strstr(advice, rows[i].advice) == NULL) {
+            fail_msg("row %zu: %s", i, refusal);
+        }
+    }
+    arena_release(&a);
+}
+
 static void recorded_facts_outrank_an_operator(void **state)
 {
     (void)state;
@@ -224,6 +297,8 @@ int main(void)
         cmocka_unit_test(every_status_against_every_action),
         cmocka_unit_test(repairs_exclude_each_other),
         cmocka_unit_test(return_codes_decide),
+        cmocka_unit_test(consent_and_corrections),
+        cmocka_unit_test(advice_follows_the_status),
         cmocka_unit_test(recorded_facts_outrank_an_operator),
         cmocka_unit_test(dishonor_codes_agree_with_the_facts),
     };
