@@ -80,7 +80,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Submitted'}
-              example: {id: T0000001, shard: '123000000', outcome: accepted, index: 8, line: 1}
+              example: {id: T0000001, shard: '123000000', outcome: accepted, index: 8, line: 1, note: 'Nacha requires the description PAYROLL,
+                  in upper case, on PPD credits for wages'}
         '207':
           description: Some payments of the list were not taken.
           content:
@@ -117,9 +118,9 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612270604C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
-              \                 1234567890PPDSALARY          261228   1123000000000001\n6220910000197000018          0000000118T0000018      \
-              \ GOLDIE LOCKS            0123000000000015\n"
+            example: "101 123000000 1230000002612270953Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
+              \                 1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021      \
+              \ GOLDIE LOCKS            0123000000000017\n"
       responses:
         '200':
           description: An idempotent replay, or a dry run.
@@ -134,11 +135,11 @@ paths:
               example:
                 v: 1
                 routing_number: '123000000'
-                id: ach-123000000-2612270604C
+                id: ach-123000000-2612270953Z
                 outcome: accepted
                 entries: 1
                 debit_cents: 0
-                credit_cents: 118
+                credit_cents: 121
                 results: []
                 accepted: 1
                 folded: 0
@@ -213,7 +214,7 @@ paths:
                   status: returned
                   seq: 1
                   index: 8
-                  accepted_at: '2026-12-27T06:04:20.884Z'
+                  accepted_at: '2026-12-27T09:52:55.539Z'
                   originator: acme
                   sec: PPD
                   entry_description: SALARY
@@ -275,7 +276,7 @@ paths:
                 returnable_until: '2026-12-30'
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T06:04:20.884Z'
+                accepted_at: '2026-12-27T09:52:55.539Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -326,7 +327,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 35, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 47, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/trace:
     get:
@@ -368,7 +369,7 @@ paths:
                 status: returned
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T06:04:20.884Z'
+                accepted_at: '2026-12-27T09:52:55.539Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -393,9 +394,9 @@ paths:
                 batch: 1
                 trace_number: '123000000000001'
                 attempts: 1
-                uploaded_at: '2026-12-27T06:04:22.206Z'
+                uploaded_at: '2026-12-27T09:52:56.699Z'
                 steps:
-                - {what: accepted, time: '2026-12-27T06:04:20.884Z', index: 8, text: durable on a quorum and applied}
+                - {what: accepted, time: '2026-12-27T09:52:55.539Z', index: 8, text: durable on a quorum and applied}
         default: {$ref: '#/components/responses/Problem'}
   /v1/find/{aba}:
     get:
@@ -458,9 +459,9 @@ paths:
               example:
                 v: 1
                 transfers:
-                - {id: T0000017, routing_number: '123000000', state: cancelled, status: cancelled, seq: 11, index: 34, accepted_at: '2026-12-27T06:04:21.921Z',
+                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 46, accepted_at: '2026-12-27T09:52:56.501Z',
                   originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '******',
-                  amount: 117, name: Goldie Locks, individual_id: T0000017, cancelled_index: 35}
+                  amount: 120, name: Goldie Locks, individual_id: T0000020, cancelled_index: 47}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -500,7 +501,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 18, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 26, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/release:
     post:
@@ -535,7 +536,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 21, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 28, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -568,12 +569,21 @@ paths:
                 submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that submit gave it.'}
                 reason: {type: string, description: Why they may be paid.}
                 dry_run: {type: boolean, description: 'Count the payments and dollars, and change nothing.'}
+            example: {reason: asked for by treasury}
       responses:
         '200':
           description: A change to a shard that is committed.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
+              example:
+                v: 1
+                outcome: done
+                index: 17
+                file: 0
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 114}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -607,12 +617,21 @@ paths:
               required: [reason]
               properties:
                 reason: {type: string, description: 'How it was paid, and who says so.'}
+            example: {reason: asked for by treasury}
       responses:
         '200':
           description: A change to a shard that is committed.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
+              example:
+                v: 1
+                outcome: done
+                index: 40
+                file: 0
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 118}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -645,12 +664,21 @@ paths:
                 submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that submit gave it.'}
                 reason: {type: string, description: 'How they were paid, and who says so.'}
                 dry_run: {type: boolean, description: 'Count the payments and dollars, and change nothing.'}
+            example: {reason: asked for by treasury}
       responses:
         '200':
           description: A change to a shard that is committed.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
+              example:
+                v: 1
+                outcome: done
+                index: 21
+                file: 0
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 115}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -680,6 +708,11 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/OpenItemList'}
+              example:
+                v: 1
+                open_items:
+                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T09:52:57.190Z', text: 1
+                    exception ($123.45) in returns or NOCs that need review, why: '', command: shardgate exceptions list 123000000}
         default: {$ref: '#/components/responses/Problem'}
   /v1/open-items/{aba}/{id}/acknowledge:
     post:
@@ -708,12 +741,21 @@ paths:
               required: [reason]
               properties:
                 reason: {type: string, description: Why nothing more is to be done.}
+            example: {reason: asked for by treasury}
       responses:
         '200':
           description: A change to a shard that is committed.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
+              example:
+                v: 1
+                outcome: done
+                index: 144
+                file: 0
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 121}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/refuse:
     post:
@@ -749,7 +791,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 27, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 33, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/ledger/{aba}:
     get:
@@ -785,16 +827,18 @@ paths:
                 since: null
                 adds_up: true
                 pending_before: {entries: 0, debit_cents: 0, credit_cents: 0}
-                accepted: {entries: 24, debit_cents: 12776, credit_cents: 14598}
-                cancelled: {entries: 3, debit_cents: 0, credit_cents: 350}
-                in_files: {entries: 19, debit_cents: 12776, credit_cents: 1731}
-                pending: {entries: 3, debit_cents: 0, credit_cents: 12635}
-                held: {entries: 2, debit_cents: 0, credit_cents: 12515}
+                accepted: {entries: 28, debit_cents: 12892, credit_cents: 14973}
+                cancelled: {entries: 5, debit_cents: 0, credit_cents: 591}
+                in_files: {entries: 21, debit_cents: 12892, credit_cents: 1862}
+                pending: {entries: 3, debit_cents: 0, credit_cents: 12641}
+                held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 quarantined: {entries: 1, debit_cents: 0, credit_cents: 12399}
                 on_hold: {entries: 0, debit_cents: 0, credit_cents: 0}
-                abandoned: {entries: 1, debit_cents: 0, credit_cents: 119}
-                returned: {entries: 2, debit_cents: 0, credit_cents: 101}
-                requeued: {entries: 1, debit_cents: 0, credit_cents: 118}
+                abandoned: {entries: 1, debit_cents: 0, credit_cents: 122}
+                returned: {entries: 3, debit_cents: 0, credit_cents: 102}
+                requeued: {entries: 1, debit_cents: 0, credit_cents: 121}
+                rejected: {entries: 0, debit_cents: 0, credit_cents: 0}
+                paid_elsewhere: {entries: 2, debit_cents: 0, credit_cents: 233}
                 from: null
                 until: null
         default: {$ref: '#/components/responses/Problem'}
@@ -824,7 +868,7 @@ paths:
               example:
                 v: 1
                 limits:
-                - {limit: daily, originator: acme, stream: '', side: both, days: 1, used_cents: 13386, soft_cents: null, hard_cents: 90000000}
+                - {limit: daily, originator: acme, stream: '', side: both, days: 1, used_cents: 13743, soft_cents: null, hard_cents: 90000000}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}:
     get:
@@ -862,8 +906,8 @@ paths:
               example:
                 v: 1
                 windows:
-                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T06:04:34.219Z', manual: true, late: false,
-                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 119, index: 180, upload_by: null}
+                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T09:53:06.436Z', manual: true, late: false,
+                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 203, upload_by: null}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -896,7 +940,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 39, file: 0, window: M1, text: ''}
+              example: {v: 1, outcome: done, index: 51, file: 0, window: M1, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/hold:
     post:
@@ -929,7 +973,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 188, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 218, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/release:
     post:
@@ -960,7 +1004,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 195, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 227, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1058,13 +1102,13 @@ paths:
                 id: 3
                 name: ACH-123000000-20261227-M3-C.ach
                 window: 2026-12-27 M3
-                state: sealed
+                state: claimed
                 entries: 1
                 batches: 1
                 debit_cents: 0
-                credit_cents: 118
-                sha256: 910cd4ce4b5d28e0fb951e73d70cfec2094ea254bd5cf8a8ed7f1ecd0428f8a1
-                attempts: 1
+                credit_cents: 121
+                sha256: e48c98c5936bccc17e1950bd4a8ee643f378bb16ea2d2560febd4b2bbcd182e1
+                attempts: 2
                 built_by: n1
                 uploaded_at: null
                 upload_by: null
@@ -1074,7 +1118,7 @@ paths:
                 v: 1
                 modifier: C
                 creation_date: '2026-12-27'
-                creation_time: 06:04
+                creation_time: 09:53
                 size_bytes: 950
                 encrypted_bytes: null
                 encrypted_sha256: null
@@ -1082,12 +1126,12 @@ paths:
                 lines: 5
                 entry_hash: 9100001
                 offsets: 0
-                trace_start: 15
+                trace_start: 17
                 settings_version: 7
-                sealed_at: '2026-12-27T06:04:26.928Z'
-                sealed_index: 112
-                events_from: 59
-                attempt: 115
+                sealed_at: '2026-12-27T09:53:00.781Z'
+                sealed_index: 130
+                events_from: 71
+                attempt: 148
                 claimed_by: n1
                 term: 2
                 cancel_wanted: false
@@ -1114,7 +1158,7 @@ paths:
                 requeued_into: []
                 batch_totals:
                 - {number: 1, service_class: 220, sec: PPD, company: ACME ANVILS, company_id: '1234567890', description: SALARY, effective: '2026-12-28',
-                  entries: 1, debit_cents: 0, credit_cents: 118}
+                  entries: 1, debit_cents: 0, credit_cents: 121}
                 waits: null
                 sent_bytes: 0
         default: {$ref: '#/components/responses/Problem'}
@@ -1150,7 +1194,14 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 192, file: 5, window: '', text: ''}
+              example:
+                v: 1
+                outcome: done
+                index: 224
+                file: 5
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 122}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1195,9 +1246,9 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612270604C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
-                \                   1234567890PPDSALARY          261228   1123000000000001\n6220910000197000018          0000000118T0000018  \
-                \     GOLDIE LOCKS            0123000000000015\n"
+              example: "101 123000000 1230000002612270953C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
+                \                   1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021  \
+                \     GOLDIE LOCKS            0123000000000017\n"
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/verify:
     get:
@@ -1232,14 +1283,14 @@ paths:
                 name: ACH-123000000-20261227-M1-A.ach
                 window: 2026-12-27 M1
                 state: uploaded
-                entries: 7
+                entries: 8
                 batches: 2
                 debit_cents: 103
-                credit_cents: 536
-                sha256: ea2fbbc7253d142a31364de32f1f2ed0d596aac3e1faa4cf676a2f9c24f30ede
+                credit_cents: 652
+                sha256: 771050fe6c1fe4c169f67381864c674fad911c7dd5d04e32f35d38ec228eaa91
                 attempts: 1
                 built_by: n1
-                uploaded_at: '2026-12-27T06:04:22.206Z'
+                uploaded_at: '2026-12-27T09:52:56.699Z'
                 upload_by: null
                 overdue: false
                 confirmation: null
@@ -1286,13 +1337,13 @@ paths:
                 modifier: A
                 creation_date: '2026-12-27'
                 batches: 2
-                entries: 7
+                entries: 8
                 addenda: 1
                 debit_cents: 103
-                credit_cents: 536
-                entry_hash: '0063700007'
+                credit_cents: 652
+                entry_hash: 0072800008
                 effective_dates:
-                - {date: '2026-12-28', entries: 7, debit_cents: 103, credit_cents: 536}
+                - {date: '2026-12-28', entries: 8, debit_cents: 103, credit_cents: 652}
                 say:
                 - {what: file, digits: ACH-123000000-20261227-M1-A.ach, words: ''}
         default: {$ref: '#/components/responses/Problem'}
@@ -1331,7 +1382,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 186, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 215, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/release:
     post:
@@ -1366,7 +1417,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 190, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 221, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1402,12 +1453,21 @@ paths:
                 undo: {type: boolean, description: 'Give back a file that was not delivered, so that it is uploaded.'}
                 reason: {type: string, description: Why it is taken or given back; recorded in the shard's events.}
                 dry_run: {type: boolean, description: 'Show the payments and dollars, and change nothing.'}
+            example: {reason: asked for by treasury}
       responses:
         '200':
           description: A change to a shard that is committed.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
+              example:
+                v: 1
+                outcome: done
+                index: 208
+                file: 5
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 122}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1453,7 +1513,14 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 132, file: 3, window: '', text: ''}
+              example:
+                v: 1
+                outcome: done
+                index: 155
+                file: 3
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 121}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1494,7 +1561,14 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 174, file: 4, window: '', text: ''}
+              example:
+                v: 1
+                outcome: done
+                index: 197
+                file: 4
+                window: ''
+                text: ''
+                payments: {entries: 3, debit_cents: 0, credit_cents: 363}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1541,7 +1615,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 123, file: 3, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 140, file: 3, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1583,7 +1657,14 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 125, file: 3, window: '', text: ''}
+              example:
+                v: 1
+                outcome: done
+                index: 146
+                file: 3
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 121}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1625,7 +1706,14 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 137, file: 3, window: '', text: ''}
+              example:
+                v: 1
+                outcome: done
+                index: 159
+                file: 3
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 121}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1672,16 +1760,18 @@ paths:
                 v: 1
                 routing_number: '123000000'
                 file: 1
-                accepted: 4
+                accepted: 5
                 folded: 0
                 rejected: 2
                 without_money: 1
                 requeued: 0
                 refused:
                 - {id: T0000001, reason: 'reverses: its status is returned: the receiving bank returned it'}
-                entries: 7
-                next: 7
+                entries: 8
+                next: 8
                 more: false
+                payments: {entries: 5, debit_cents: 444, credit_cents: 103}
+                dry_run: false
         default: {$ref: '#/components/responses/Problem'}
   /v1/returns/{aba}:
     get:
@@ -1720,7 +1810,7 @@ paths:
                 v: 1
                 returns:
                 - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: 'the return is dishonored: it came too late', side: debit,
-                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T06:04:22.759Z', inbound: 2, line: 3, trace_number: '121042880000042',
+                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T09:52:57.190Z', inbound: 2, line: 3, trace_number: '121042880000042',
                   original_trace_number: '121042880000007', fault: unknown_trace, why: no payment of this routing number has its trace number,
                   advice: 'if our bank''s return was right, insist within two banking days (''returns contest''); else book it by hand'}
                 next: 0
@@ -1760,7 +1850,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Item'}
               example: {item: 1, kind: return, state: matched, transfer: T0000001, code: R03, reason: 'no account, or not this receiver''s', side: credit,
-                amount: 101, settled: '2026-12-27', time: '2026-12-27T06:04:22.571Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
+                amount: 101, settled: '2026-12-27', time: '2026-12-27T09:52:56.945Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
                 v: 1, inbound_name: RET1.ach, records: read, account: '******', name: GOLDIE LOCKS, individual_id: T0000001, rdfi: 091000019,
                 account_type: checking, information: ''}
         default: {$ref: '#/components/responses/Problem'}
@@ -1908,7 +1998,7 @@ paths:
                 v: 1
                 changes:
                 - {item: 3, kind: change, state: matched, transfer: T0000006, code: C01, reason: the account number is another one, side: credit,
-                  amount: 0, settled: '2026-12-27', time: '2026-12-27T06:04:22.571Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
+                  amount: 0, settled: '2026-12-27', time: '2026-12-27T09:52:56.945Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -1949,7 +2039,7 @@ paths:
                 v: 1
                 exceptions:
                 - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: 'the return is dishonored: it came too late', side: debit,
-                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T06:04:22.759Z', inbound: 2, line: 3, trace_number: '121042880000042',
+                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T09:52:57.190Z', inbound: 2, line: 3, trace_number: '121042880000042',
                   original_trace_number: '121042880000007', fault: unknown_trace, why: no payment of this routing number has its trace number,
                   advice: 'if our bank''s return was right, insist within two banking days (''returns contest''); else book it by hand'}
                 next: 0
@@ -1990,7 +2080,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 86, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 101, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2031,7 +2121,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 82, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 97, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2074,8 +2164,8 @@ paths:
               example:
                 v: 1
                 inbound:
-                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: ea2fbbc7253d142a31364de32f1f2ed0d596aac3e1faa4cf676a2f9c24f30ede,
-                  changed_at: null, begun_at: '2026-12-27T06:04:23.051Z', ended_at: '2026-12-27T06:04:23.108Z', removed_at: null, lines: 20, items: 7,
+                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 771050fe6c1fe4c169f67381864c674fad911c7dd5d04e32f35d38ec228eaa91,
+                  changed_at: null, begun_at: '2026-12-27T09:52:57.463Z', ended_at: '2026-12-27T09:52:57.490Z', removed_at: null, lines: 20, items: 8,
                   odd: 0, same_as: null, by: user/admin, reason: ''}
                 next: 1
                 more: false
@@ -2101,7 +2191,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612270604A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
+            example: "101 123000000 1230000002612270952A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
               \                 1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001      \
               \ GOLDIE LOCKS            1091000017700001\n"
       responses:
@@ -2110,8 +2200,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: a9bfa587e5304d23a75e0d7340270416968e3747c8454c6f518b4b168fa49b09,
-                changed_at: null, begun_at: '2026-12-27T06:04:22.513Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
+              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 0dbcfae39fa3668b2e232c9f30202e66e75522deaa30dd1cd1b145c3d29ea672,
+                changed_at: null, begun_at: '2026-12-27T09:52:56.911Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
                 by: user/admin, reason: '', v: 1}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
@@ -2147,8 +2237,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: a9bfa587e5304d23a75e0d7340270416968e3747c8454c6f518b4b168fa49b09,
-                changed_at: null, begun_at: '2026-12-27T06:04:22.513Z', ended_at: '2026-12-27T06:04:22.571Z', removed_at: null, lines: 20, items: 3,
+              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 0dbcfae39fa3668b2e232c9f30202e66e75522deaa30dd1cd1b145c3d29ea672,
+                changed_at: null, begun_at: '2026-12-27T09:52:56.911Z', ended_at: '2026-12-27T09:52:56.945Z', removed_at: null, lines: 20, items: 3,
                 odd: 1, same_as: null, by: user/admin, reason: '', v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/inbound/{aba}/{file}/bytes:
@@ -2184,7 +2274,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612270604A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
+              example: "101 123000000 1230000002612270952A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
                 \                   1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001  \
                 \     GOLDIE LOCKS            1091000017700001\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -2247,7 +2337,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 94, file: 5, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 111, file: 5, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/status:
     get:
@@ -2267,15 +2357,15 @@ paths:
                 answered_by: n1
                 health: degraded
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:32612', client: 'tcp://127.0.0.1:31222', version: 0.3.0,
-                  started: '2026-12-27T06:04:17.429Z', age_ms: 0, identity: 9d43d0887fb8398001b2d397c49466f1, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 56f9b3b0793f, catalog_version: 7,
-                  catalog: 8a899cb4ebb7, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:23552', client: 'tcp://127.0.0.1:23313', version: 0.3.0,
+                  started: '2026-12-27T09:52:52.101Z', age_ms: 0, identity: f460d5307bc3ec4e6fb568d11f545c21, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: d924f9b4435d, catalog_version: 7,
+                  catalog: 017b55cf6739, differs: ''}
                 shards: {total: 2, without_leader: 0}
                 uploads: {files: 0, sent_bytes: 0, size_bytes: 0}
-                held: {entries: 2, debit_cents: 0, credit_cents: 12515}
+                held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 attention:
-                - {kind: pace, subject: n1, text: 'a loop turn of lane 0 used 121 ms of CPU within the last two minutes, and all shards of the
+                - {kind: pace, subject: n1, text: 'a loop turn of lane 0 used 28 ms of CPU within the last two minutes, and all shards of the
                     lane waited: ''shardgate nodes show n1'' has the figures', count: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/doctor:
@@ -2335,14 +2425,14 @@ paths:
                 events:
                 - cursor: 1
                   index: 3
-                  time: '2026-12-27T06:04:19.755Z'
+                  time: '2026-12-27T09:52:54.598Z'
                   kind: level.changed
                   subject: '123000000'
                   text: level 3
                   fields: {}
-                next: 97
+                next: 115
                 more: false
-                last: 97
+                last: 115
         default: {$ref: '#/components/responses/Problem'}
   /v1/events:
     get:
@@ -2372,13 +2462,13 @@ paths:
           content:
             text/event-stream:
               schema: {type: string}
-              example: 'id: 123000000-29
+              example: 'id: 123000000-38
 
                 event: transfer.returned
 
-                data: {"cursor":29,"index":57,"time":"2026-12-27T06:04:22.571Z","kind":"transfer.returned","subject":"T0000001","text":"it came
+                data: {"cursor":38,"index":70,"time":"2026-12-27T09:52:56.945Z","kind":"transfer.returned","subject":"T0000001","text":"it came
                 back: no account, or not this receiver''s (R03), a credit of 1.01, settled on 2026-12-27; item 1","fields":{"code":"R03","reason":"no
-                account, or not this receiver''s","side":"credit","amount":101,"settled":"2026-12-27","item":1,"inbound":1},"transfer_id":"T0000001","trace_number":"123000000000001","routing_number":"123000000"}
+                account, or not this receiver''s","side":"credit","amount":101,"settled":"2026-12-27","item":1,"inbound":1},"status":"returned","transfer_id":"T0000001","trace_number":"123000000000001","routing_number":"123000000"}
 
                 '
               x-data-schema: {$ref: '#/components/schemas/StreamEvent'}
@@ -2481,7 +2571,7 @@ paths:
 
                 # TYPE shardgate_build_info gauge
 
-                shardgate_build_info{version="0.3.0",build="56f9b3b0793f",level="3"} 1
+                shardgate_build_info{version="0.3.0",build="d924f9b4435d",level="3"} 1
 
                 '
         default: {$ref: '#/components/responses/Problem'}
@@ -2522,8 +2612,8 @@ paths:
                 v: 1
                 answered_by: n1
                 shards:
-                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 204, applied_index: 204, pending_entries: 3, pending_debit_cents: 0,
-                  pending_credit_cents: 12635, held_entries: 2, state: ok, why: '', next_close: null}
+                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 233, applied_index: 233, pending_entries: 3, pending_debit_cents: 0,
+                  pending_credit_cents: 12641, held_entries: 2, state: ok, why: '', next_close: null}
                 elsewhere: ['123000013']
                 next: 123000000
                 more: false
@@ -2556,22 +2646,22 @@ paths:
                 routing_number: '123000000'
                 leader: n1
                 term: 2
-                commit_index: 189
+                commit_index: 219
                 replicas:
-                - {node: n1, role: leader, match_index: 189, lag: 0, state: ok}
+                - {node: n1, role: leader, match_index: 219, lag: 0, state: ok}
                 next_window: null
                 uploads:
-                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T07:04:33.328Z', sent_bytes: 1900, size_bytes: 1900}
-                applied_index: 189
-                pending: {entries: 2, debit_cents: 0, credit_cents: 12515}
-                held: {entries: 2, debit_cents: 0, credit_cents: 12515}
+                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T10:53:06.969Z', sent_bytes: 1900, size_bytes: 1900}
+                applied_index: 219
+                pending: {entries: 2, debit_cents: 0, credit_cents: 12518}
+                held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 totals:
-                  accepted: {entries: 23, debit_cents: 12776, credit_cents: 14478}
-                  in_files: {entries: 18, debit_cents: 12776, credit_cents: 1613}
-                  cancelled: {entries: 3, debit_cents: 0, credit_cents: 350}
+                  accepted: {entries: 27, debit_cents: 12892, credit_cents: 14850}
+                  in_files: {entries: 20, debit_cents: 12892, credit_cents: 1741}
+                  cancelled: {entries: 5, debit_cents: 0, credit_cents: 591}
                 overdue: []
                 holds:
-                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T06:04:33.351Z', until: '2026-12-27T10:04:33.351Z'}
+                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T09:53:06.036Z', until: '2026-12-27T13:53:06.036Z'}
                 endpoint_class: full
                 endpoint_class_since: null
                 endpoint_class_why: ''
@@ -2579,7 +2669,7 @@ paths:
                 settings_version: 7
                 level: 3
                 retention_days: 2557
-                kept_since: '2026-12-27T06:04:22.097Z'
+                kept_since: '2026-12-27T09:52:56.622Z'
                 removed_files: 0
         default: {$ref: '#/components/responses/Problem'}
     post:
@@ -2711,7 +2801,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 176, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 199, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/shards/{aba}/release:
     post:
@@ -2742,7 +2832,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 200, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 229, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -3163,7 +3253,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ReplicaRebuild'}
-              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 29}
+              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 23}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations:
     get:
@@ -3180,7 +3270,7 @@ paths:
               example:
                 v: 1
                 operations:
-                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T06:05:09.762Z',
+                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T09:53:35.353Z',
                   ended: null, groups: 2, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: 0 of 2 groups are ready
                     to take it in, by: user/admin, reason: asked for by treasury}
         default: {$ref: '#/components/responses/Problem'}
@@ -3202,7 +3292,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Operation'}
-              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T06:05:03.756Z',
+              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T09:53:30.536Z',
                 ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: n4 is added to the group,
                 by: user/admin, reason: asked for by treasury, v: 1}
         default: {$ref: '#/components/responses/Problem'}
@@ -3333,10 +3423,10 @@ paths:
                 answered_by: n1
                 sees_all: true
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:32612', client: 'tcp://127.0.0.1:31222', version: 0.3.0,
-                  started: '2026-12-27T06:04:17.429Z', age_ms: 0, identity: 9d43d0887fb8398001b2d397c49466f1, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 56f9b3b0793f, catalog_version: 7,
-                  catalog: 8a899cb4ebb7, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:23552', client: 'tcp://127.0.0.1:23313', version: 0.3.0,
+                  started: '2026-12-27T09:52:52.101Z', age_ms: 0, identity: f460d5307bc3ec4e6fb568d11f545c21, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: d924f9b4435d, catalog_version: 7,
+                  catalog: 017b55cf6739, differs: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node:
     get:
@@ -3356,12 +3446,12 @@ paths:
                 leaders: 1
                 replicas: 1
                 stopped: 0
-                peer: tcp://127.0.0.1:32612
-                client: tcp://127.0.0.1:31222
+                peer: tcp://127.0.0.1:23552
+                client: tcp://127.0.0.1:23313
                 version: 0.3.0
-                started: '2026-12-27T06:04:17.429Z'
+                started: '2026-12-27T09:52:52.101Z'
                 age_ms: 0
-                identity: 9d43d0887fb8398001b2d397c49466f1
+                identity: f460d5307bc3ec4e6fb568d11f545c21
                 drained: false
                 id: 1
                 zone: ''
@@ -3371,21 +3461,21 @@ paths:
                 behind_ms: null
                 level_min: 1
                 level_max: 3
-                build: 56f9b3b0793f
+                build: d924f9b4435d
                 catalog_version: 7
-                catalog: 8a899cb4ebb7
+                catalog: 017b55cf6739
                 differs: ''
                 v: 1
                 cluster: test
                 lanes: 1
                 own_lanes: []
                 pace:
-                - {lane: 0, what: loop turn, since: start, count: 4321, p50_us: 53, p99_us: 106495, max_us: 279375, cpu_p99_us: 43007, cpu_max_us: 121736}
+                - {lane: 0, what: loop turn, since: start, count: 4706, p50_us: 37, p99_us: 73727, max_us: 173450, cpu_p99_us: 18431, cpu_max_us: 28557}
                 journals:
-                - {lane: 0, records: 366, bytes: 1437696, flushes: 351, waiting: 0, size_bytes: 4194304}
-                clock_ahead_ms: 4
+                - {lane: 0, records: 419, bytes: 1679360, flushes: 410, waiting: 0, size_bytes: 4194304}
+                clock_ahead_ms: 3
                 disks:
-                - {lane: 0, free_bytes: 68719153152}
+                - {lane: 0, free_bytes: 68719112192}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node/log:
     get:
@@ -3403,7 +3493,7 @@ paths:
                 v: 1
                 cluster: test
                 node: n1
-                lines: ['2026-12-27T06:04:17.445Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
+                lines: ['2026-12-27T09:52:52.106Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
         default: {$ref: '#/components/responses/Problem'}
   /v1/nodes/{node}:
     post:
@@ -3484,7 +3574,7 @@ paths:
                 v: 1
                 applied: false
                 version: 38
-                changes: ['~ node n4, at uv://127.0.0.1:39279, for clients at tcp://127.0.0.1:34715']
+                changes: ['~ node n4, at uv://127.0.0.1:24692, for clients at tcp://127.0.0.1:25440']
                 warnings: []
                 shards: []
                 operation: op-38
@@ -3526,11 +3616,11 @@ paths:
               example:
                 v: 1
                 applied: false
-                version: 41
-                changes: ['~ node n4, at uv://127.0.0.1:39279, for clients at tcp://127.0.0.1:34715']
+                version: 40
+                changes: ['~ node n4, at uv://127.0.0.1:24692, for clients at tcp://127.0.0.1:25440']
                 warnings: []
                 shards: []
-                operation: op-41
+                operation: op-40
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -3685,7 +3775,7 @@ paths:
                 finalized_by_itself: null
                 waits_for: ''
                 nodes:
-                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T06:04:17.429Z', files_missing: 0, shards: ''}
+                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T09:52:52.101Z', files_missing: 0, shards: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/upgrade/finalize:
     post:
@@ -3826,7 +3916,7 @@ paths:
               example:
                 v: 1
                 versions:
-                - {version: 8, time: '2026-12-27T06:04:51.933Z', by: user/admin, objects: 1, changed: calendar weekdays}
+                - {version: 8, time: '2026-12-27T09:53:21.056Z', by: user/admin, objects: 1, changed: calendar weekdays}
         default: {$ref: '#/components/responses/Problem'}
   /v1/config/versions/{version}:
     get:
@@ -3953,8 +4043,8 @@ paths:
                 answered_by: n1
                 endpoints:
                 - {name: bank-123000000, kind: directory, shards: 1, drop_dir: bank/123000000/inbox, staging_dir: bank/123000000/staging, node: n1,
-                  class: full, class_since: '2026-12-27T06:04:19.825Z', why: '', reachable: true, reachable_since: '2026-12-27T06:04:19.814Z',
-                  probed_at: '2026-12-27T06:04:33.333Z', free_bytes: 73426829312, key: null, key_until: null, requests: 228, p50_us: 22527, p99_us: 139263,
+                  class: full, class_since: '2026-12-27T09:52:54.657Z', why: '', reachable: true, reachable_since: '2026-12-27T09:52:54.639Z',
+                  probed_at: '2026-12-27T09:53:05.943Z', free_bytes: 80267354112, key: null, key_until: null, requests: 270, p50_us: 16383, p99_us: 77823,
                   trial: null, last_failure_at: null, last_failure: ''}
                 next: 2
                 more: false
@@ -3985,11 +4075,11 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T06:04:19.825Z', why: '', reachable: true, reachable_since: '2026-12-27T06:04:47.955Z',
-                  probed_at: '2026-12-27T06:04:47.733Z', free_bytes: 73339506688, key: null, key_until: null, requests: 245, p50_us: 22527, p99_us: 139263,
-                  trial: null, last_failure_at: '2026-12-27T06:04:47.950Z', last_failure: 'a directory has no keys: this is for endpoints at servers'}
+                - {node: n1, class: full, class_since: '2026-12-27T09:52:54.657Z', why: '', reachable: true, reachable_since: '2026-12-27T09:53:17.937Z',
+                  probed_at: '2026-12-27T09:53:17.867Z', free_bytes: 80282095616, key: null, key_until: null, requests: 289, p50_us: 17407, p99_us: 77823,
+                  trial: null, last_failure_at: '2026-12-27T09:53:17.927Z', last_failure: 'a directory has no keys: this is for endpoints at servers'}
                 failures:
-                - {node: n1, time: '2026-12-27T06:04:47.950Z', request: keys, text: 'a directory has no keys: this is for endpoints at servers'}
+                - {node: n1, time: '2026-12-27T09:53:17.927Z', request: keys, text: 'a directory has no keys: this is for endpoints at servers'}
         default: {$ref: '#/components/responses/Problem'}
   /v1/endpoints/{endpoint}/probe:
     post:
@@ -4025,8 +4115,8 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T06:04:19.825Z', why: '', reachable: true, reachable_since: '2026-12-27T06:04:19.814Z',
-                  probed_at: '2026-12-27T06:04:47.733Z', free_bytes: 73339506688, key: null, key_until: null, requests: 241, p50_us: 22527, p99_us: 139263,
+                - {node: n1, class: full, class_since: '2026-12-27T09:52:54.657Z', why: '', reachable: true, reachable_since: '2026-12-27T09:52:54.639Z',
+                  probed_at: '2026-12-27T09:53:17.867Z', free_bytes: 80282095616, key: null, key_until: null, requests: 286, p50_us: 17407, p99_us: 77823,
                   trial: null, last_failure_at: null, last_failure: ''}
                 failures: []
         default: {$ref: '#/components/responses/Problem'}
@@ -4091,12 +4181,12 @@ paths:
                 webhooks:
                 - name: erp
                   state: level
-                  cursor: 97
+                  cursor: 115
                   behind: 0
-                  taken: 93
-                  taken_at: '2026-12-27T06:04:36.057Z'
+                  taken: 111
+                  taken_at: '2026-12-27T09:53:07.867Z'
                   failing_since: null
-                  url: http://127.0.0.1:46595/events
+                  url: http://127.0.0.1:46247/events
                   kinds: []
                   form: events
                   why: ''
@@ -4132,14 +4222,14 @@ paths:
                 from: {type: integer, format: int64, minimum: 0, description: 'Resend every event after this cursor (default: the events that
                     were given up).'}
                 reason: {type: string, description: Why they are sent again; recorded in the shard's events.}
-            example: {reason: asked for by treasury, from: 97}
+            example: {reason: asked for by treasury, from: 115}
       responses:
         '200':
           description: A change to a shard that is committed.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 205, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 235, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/users:
     get:
@@ -4186,7 +4276,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: 59cc6a053b23, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: 6cf61a0fd2c4, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postUsersName
@@ -4354,7 +4444,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: 1d215cf0ca63, owner: service/payroll, expires: '2027-03-27', expired: false}
+                - {id: 422c50c1e2fb, owner: service/payroll, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postServicesName
@@ -4492,7 +4582,7 @@ paths:
               example:
                 v: 1
                 tokens:
-                - {id: 59cc6a053b23, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: 6cf61a0fd2c4, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
   /v1/tokens/{token}:
     delete:
@@ -4516,7 +4606,7 @@ paths:
                 v: 1
                 applied: true
                 version: 15
-                changes: ['- token 59cc6a053b23']
+                changes: ['- token 6cf61a0fd2c4']
                 warnings: []
                 shards: []
         '202':
@@ -4540,12 +4630,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 9e5a20cb
+                - id: 64984e61
                   verb: users add
                   state: approved
                   by: user/admin
-                  made: '2026-12-27T06:05:01.446Z'
-                  expires: '2026-12-28T06:05:01.446Z'
+                  made: '2026-12-27T09:53:27.821Z'
+                  expires: '2026-12-28T09:53:27.821Z'
                   decided_by: user/bob
                   role: admin
                   changes: [+ user user/carol]
@@ -4571,15 +4661,15 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 123000000-217
+                - id: 123000000-247
                   verb: transfers release
                   state: rejected
                   by: user/admin
-                  made: '2026-12-27T06:05:00.175Z'
-                  expires: '2026-12-28T06:05:00.175Z'
+                  made: '2026-12-27T09:53:26.930Z'
+                  expires: '2026-12-28T09:53:26.930Z'
                   decided_by: user/bob
                   role: release
-                  changes: ['transfer T0000021: asked for by treasury']
+                  changes: ['transfer T0000024: asked for by treasury']
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}:
     get:
@@ -4600,15 +4690,15 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Proposal'}
               example:
-                id: 123000000-217
+                id: 123000000-247
                 verb: transfers release
                 state: open
                 by: user/admin
-                made: '2026-12-27T06:05:00.175Z'
-                expires: '2026-12-28T06:05:00.175Z'
+                made: '2026-12-27T09:53:26.930Z'
+                expires: '2026-12-28T09:53:26.930Z'
                 decided_by: ''
                 role: release
-                changes: ['transfer T0000021: asked for by treasury']
+                changes: ['transfer T0000024: asked for by treasury']
                 v: 1
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}/approve:
@@ -4637,7 +4727,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 224, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 254, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}/reject:
     post:
@@ -4665,7 +4755,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 220, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 250, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/audit:
     get:
@@ -4713,8 +4803,8 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 168, time: '2026-12-27T06:04:40.444Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
-                  routing_number: '123000000', subject: id=T0000020, reason: '', arguments: 19df161749c8cd504946a31c0b415dcec95184db53e140ef6efc2ac331e42ebe,
+                - {number: 192, time: '2026-12-27T09:53:12.499Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
+                  routing_number: '123000000', subject: id=T0000023, reason: '', arguments: c7311b04679c3b1550e4cc493265bc1aae0a3bbcbfe0dd4fd93babe2a7c58ea0,
                   outcome: done, text: ''}
                 next: 1
                 more: false
@@ -4750,10 +4840,10 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 1, time: '2026-12-27T06:04:17.896Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
-                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: 1b0006c2f94ce568, sequence: 1,
-                  act: 0, chain: 5efb4583a1af0ab4689d65bc39b4e6e54608212912824357097aabc7d0b0f99b, record: 0801109b8098909c9fd3f268180122026e3128e89ce6b0ab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
-                next: 169
+                - {number: 1, time: '2026-12-27T09:52:52.942Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
+                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: 7908830fa976e975, sequence: 1,
+                  act: 0, chain: 7f84f3da918b971002432a1379e456289afdfa6531b447006097246cc8beb9ac, record: 080110f9908cfc90d5ddf475180122026e3128cea9abb7ab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
+                next: 193
                 more: false
         default: {$ref: '#/components/responses/Problem'}
   /v1/keys:
@@ -4772,7 +4862,7 @@ paths:
                 v: 1
                 answered_by: n1
                 keys:
-                - {key: 1, state: retired, created: '2026-12-27T06:04:18.230Z', retired: '2026-12-27T06:04:54.918Z'}
+                - {key: 1, state: retired, created: '2026-12-27T09:52:53.031Z', retired: '2026-12-27T09:53:23.911Z'}
                 nodes:
                 - {node: n1, has: the key in use, done: true, left: 0}
         default: {$ref: '#/components/responses/Problem'}
@@ -4869,7 +4959,7 @@ paths:
               example:
                 v: 1
                 checked:
-                - {routing_number: '123000000', what: entries of the log, count: 203, ok: true, text: ''}
+                - {routing_number: '123000000', what: entries of the log, count: 233, ok: true, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/hash/{aba}:
     get:
@@ -4889,7 +4979,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Hash'}
-              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 203, applied_term: 2, digest: 0a8b339a8b00296ffc807334a467d5559de0ad6b13a8c54a503d6da4e0d933ee}
+              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 233, applied_term: 2, digest: e9b4babeeb338763e44a01c48e333c13d41629ae4a5504d4d90fab45175059e4}
         default: {$ref: '#/components/responses/Problem'}
   /v1/log/{aba}:
     get:
@@ -4927,10 +5017,10 @@ paths:
               example:
                 v: 1
                 first: 1
-                last: 203
+                last: 233
                 entries:
                 - {index: 1, term: 1, type: change, bytes: 48}
-                next: 204
+                next: 234
                 more: false
         default: {$ref: '#/components/responses/Problem'}
   /v1:
@@ -4985,17 +5075,16 @@ webhooks:
               type: events
               routing_number: '123000000'
               events:
-              - cursor: 29
-                index: 57
-                time: '2026-12-27T06:04:22.571Z'
-                kind: transfer.returned
+              - cursor: 54
+                index: 97
+                time: '2026-12-27T09:52:57.735Z'
+                kind: receiver.allowed
                 subject: T0000001
-                text: 'it came back: no account, or not this receiver''s (R03), a credit of 1.01, settled on 2026-12-27; item 1'
-                fields: {code: R03, reason: 'no account, or not this receiver''s', side: credit, amount: 101, settled: '2026-12-27', item: 1,
-                  inbound: 1}
+                text: 'its account may be paid again: asked for by treasury, by user/admin'
+                fields: {item: 1, reason: asked for by treasury, by: user/admin}
                 transfer_id: T0000001
                 trace_number: '123000000000001'
-                id: 123000000-29
+                id: 123000000-54
       responses:
         2XX: {description: The receiver has taken the request. After any other answer it is sent again.}
   screening:
@@ -5031,7 +5120,7 @@ webhooks:
               type: screening
               routing_number: '123000013'
               transfers:
-              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T06:04:21.226Z',
+              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T09:52:56.074Z',
                 originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '7000012',
                 amount: 112, name: Goldie Locks, individual_id: T0000012, held_index: 8, held_why: it is being screened}
       responses:
@@ -5098,7 +5187,7 @@ webhooks:
                     batchControl: {id: '', serviceClassCode: 200, entryAddendaCount: 2, entryHash: 12300000, totalDebit: 0, totalCredit: 101,
                       companyIdentification: '1234567890', ODFIIdentification: 09100001, batchNumber: 1}
                   IATBatches: null
-                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '0604',
+                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: 0952,
                     fileIDModifier: A, immediateDestinationName: FABLE BANK, immediateOriginName: ACME ANVILS, referenceCode: ''}
                   fileControl: {id: '', batchCount: 4, blockCount: 2, entryAddendaCount: 8, entryHash: 49200000, totalDebit: 0, totalCredit: 102}
                 returns:

@@ -176,6 +176,33 @@ def test_open_items_and_withdrawal():
         c.hashes_equal(A)
 
 
+def test_one_rejected_entry_moves_alone():
+    with Cluster() as c:
+        d = Desk(c)
+        bad, *good = transfers(A, 3)
+        d.send([bad, *good])
+        c.run("files", "answer", A, 1, "--as", "rejected", "--entries", bad["id"], "--reason", "a call")
+        item = c.ask("open-items", "list", A)["open_items"][0]
+        check("--entries" in item["command"], f"the next step: {item}")
+        for _ in ("before the entry has left", "after it"):
+            for verb in ("requeue", "resend"):
+                c.run("files", verb, A, 1, "--reason", "the bank rejected one", status=4)
+            c.run("files", "requeue", A, 1, "--entries", bad["id"])
+        same([status_of(c, p) == "scheduled" for p in (bad, *good)], [True, False, False], "payments that go again")
+
+
+def test_a_duplicate_stays_held_when_its_original_is_canceled():
+    now = datetime.datetime.now(datetime.timezone.utc)
+    payments = transfers(A, 2)
+    with Cluster() as c:
+        Desk(c)
+        first, second = [c.ask("transfers", "submit", "-", given=plain_ach.build(payments, BANK, COMPANIES, now, modifier, 1))["results"]
+                         for modifier in "AB"]
+        c.run("transfers", "cancel", A, first[0]["id"].rsplit("-", 1)[0])
+        c.run("windows", "close", A)
+        same([status_of(c, p) for p in first + second], ["cancelled", "cancelled", "held", "held"], "statuses")
+
+
 def test_bulk_decisions():
     with Cluster() as c:
         Desk(c)

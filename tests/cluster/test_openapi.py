@@ -92,7 +92,7 @@ class Scene:
     def configure(self):
         way = self.receiver.way
         self.c.apply(settings(A, more={"inbound": f"[{{dir: {self.outbox}, every: 1s}}]", "refuse_after": "[R03]",
-                                       "exposure": "[{name: daily, hard_cents: 90000000}]"}))
+                                       "duplicate_files": "allow", "exposure": "[{name: daily, hard_cents: 90000000}]"}))
         self.c.apply(settings(B, windows={B: [("ND", "23:59")]}, more={
             "screening": f"{{{way('screening')}}}", "streams": "{trial: {match: {sec: [CCD]}, upload: never}, rest: {}}"}))
         self.c.apply(USERS + f"hooks:\n  erp: {{{way('events')}}}\n  gateway: {{{way('achgateway')}, form: achgateway}}\n")
@@ -131,7 +131,10 @@ def payments(s):
     s.pay(amount=UNBUILDABLE_CENTS)
     s.pay(B)
     s.pay(B, sec="CCD")
-    for ends in ("release", "refuse", None):
+    for decision in ("release", "mark-paid"):
+        s.pay(hold=True)
+        api.post("/v1/held/{aba}/" + decision, WHY)
+    for ends in ("release", "refuse", "mark-paid", None):
         held = s.pay()
         api.post(TRANSFER + "/hold", WHY | {"ttl_ms": 3600000}, id=held)
         if ends:
@@ -182,6 +185,8 @@ def files(s):
     rejected = s.close_window()
     nacha = api.get(FILE + "/bytes", file=rejected)
     api.post(FILE + "/answer", {"as": "rejected", **WHY}, file=rejected)
+    item = until("an item is open", lambda: [i["id"] for i in api.get("/v1/open-items/{aba}")["open_items"] if i["kind"] == "rejected"])
+    api.post("/v1/open-items/{aba}/{id}/acknowledge", WHY, id=item[0])
     api.post(FILE + "/resend", WHY, file=rejected)
     until("the first copy is found at the bank", lambda: api.get(FILE, file=rejected)["state"] == "hold")
     api.post(FILE + "/resolve", WHY | {"as": "uploaded"}, file=rejected)
@@ -198,6 +203,8 @@ def files(s):
     api.post("/v1/shards/{aba}/hold", WHY)
     s.pay()
     stopped = s.close_window("sealed")
+    api.post(FILE + "/take", WHY, file=stopped)
+    api.post(FILE + "/take", WHY | {"undo": True}, file=stopped)
     api.post(FILE + "/hold", WHY, file=stopped)
     api.post("/v1/windows/{aba}/hold", WHY)
     api.get("/v1/shards/{aba}")

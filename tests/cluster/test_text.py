@@ -65,7 +65,7 @@ def handles_interrupt(process):
 
 
 def test_the_console_offers_only_our_own_commands():
-    advice = f"run 'shardgate files requeue 1 --shard {A}'"
+    advice = f"run 'shardgate files resend 1 --shard {A}'"
     with Cluster(http=True) as c:
         Bank(c, A)
         c.start()
@@ -79,10 +79,10 @@ def test_the_console_offers_only_our_own_commands():
         c.run("shards", "hold", A, "--reason", advice)
         pages = {path: get(c.leader(A), "/ui/" + path).text
                  for path in ("", "events", f"events/{A}", "holds", f"files/{A}/1", f"shards/{A}", "returns")}
-        check("files requeue 1" in pages[""] and "files requeue 1" in pages[f"events/{A}"], "the text is shown")
+        check("files resend 1" in pages[""] and "files resend 1" in pages[f"events/{A}"], "the text is shown")
         for path, page in pages.items():
-            same([x for x in re.findall(r'<code class="command">([^<]*)', page) if "requeue" in x], [], f"commands on /ui/{path}")
-        check(f'<code class="command">shardgate files show 1 --shard {A}' in pages[""], "our own advice is offered")
+            same([x for x in re.findall(r'<code class="command">([^<]*)', page) if "resend" in x], [], f"commands on /ui/{path}")
+        check(f'<code class="command">shardgate files requeue 1 --shard {A}' in pages[""], "our own advice is offered")
 
 
 def imported(c, text):

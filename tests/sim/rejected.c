@@ -286,6 +286,9 @@ bool rejected_has_left(struct rows_read *r, const struct file_row *f, uint64_t s
     }
     const struct decision *d = decision_of(r->host->sim, f->seal.name);
     const uint32_t *traces = d == NULL ? NULL : (const void *)d->traces.p;
+    if (d == NULL && f->is_withdrawn && f->state == FILE_ABANDONED) {
+        return true; /* The checks of abandoned files show that no bank has it. */
+    }
     bool is_rejected = false;
     if (state_member(&r->rows, f->seal.file, seq, &r->arena, &then) != SG_OK) {
         sim_fail(r->host->sim, "I-6", "%s: transfer %" PRIu64 " of shard %u was never in file %" PRIu64,

@@ -191,6 +191,7 @@ struct expiry {
     uint32_t left; /* Rows that may still go with this command. */
     int64_t before_ms;
     uint32_t days;
+    bool are_counters_stored; /* They show that the rows removed so far are not lost. */
 };
 
 static void spend(struct expiry *x, uint32_t cost)
@@ -236,7 +237,9 @@ static enum sg_err remove_transfer(struct expiry *x, uint64_t seq, struct arena 
         struct fact_reader reader = fact_reader_of(a, x->settings);
         struct payment_facts facts;
         reader.arena = scratch;
-        err = facts_of_payment(&reader, &row, &facts);
+        err = x->are_counters_stored ? SG_OK : store_put_counters(a->rows, &a->counters);
+        x->are_counters_stored = true;
+        err = err == SG_OK ? facts_of_payment(&reader, &row, &facts) : err;
         status = err == SG_OK ? payment_status(&facts) : PAYMENT_NONE;
     }
     if (err == SG_OK && transfer_original(&t).n + row.prenote.n > 0) {
@@ -307,6 +310,7 @@ static enum sg_err remove_file(struct expiry *x, const struct file_row *f)
         return err;
     }
     a->counters.removed_file = f->seal.file;
+    x->are_counters_stored = false;
     spend(x, 1);
     return apply_event(a, EVENT_FILE_REMOVED, f->seal.name,
                        EVENT_FIELDS(event_number("days", x->days), event_number("file", f->seal.file),

@@ -1,5 +1,7 @@
 #include "shard/state/files/by_hand.h"
 
+#include <inttypes.h>
+
 #include "shard/state/files/outcome.h"
 #include "shard/state/files/push.h"
 #include "shard/state/inbound/answer.h"
@@ -97,9 +99,16 @@ static enum sg_err revive(struct apply *a, struct file_row *f)
     be64_put(indexes + 8, a->index);
     counters_revive(&a->counters, &f->seal.totals);
     a->counters.paid_elsewhere = money_minus(a->counters.paid_elsewhere, f->paid_elsewhere);
+    const char *why = arena_printf(a->arena,
+                                   "this canceled file is now recorded as delivered, with %" PRIu64
+                                   " payments that were also paid elsewhere. "
+                                   "Cancel or reverse those, and any that were submitted again",
+                                   f->paid_elsewhere.count);
     f->paid_elsewhere = (struct money){.count = 0};
     f->abandoned_ms = 0;
-    return store_mark(a->rows, key, span_of(indexes, sizeof indexes));
+    err = store_mark(a->rows, key, span_of(indexes, sizeof indexes));
+    return err == SG_OK ? apply_event(a, EVENT_ALERT, f->seal.name, EVENT_FIELDS(event_text("reason", why)))
+                        : err;
 }
 
 enum sg_err apply_delivered(struct apply *a, struct file_row *f)

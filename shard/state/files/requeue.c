@@ -163,6 +163,13 @@ static enum sg_err judge_all(struct apply *a, struct requeuer *q, const struct f
     struct members_row first;
     struct state_key key = key_number(TABLE_MEMBERS, f->seal.file);
     size_t left = 0;
+    if (f->state == FILE_UPLOADED && f->answer != FILE_ANSWER_REJECTED &&
+        f->rejected.count + f->requeued.count > 0) {
+        *why = "the bank has rejected only some of its payments. Name those with --entries. If it has "
+               "rejected the "
+               "whole file, record that with 'shardgate files answer'";
+        return SG_OK;
+    }
     enum sg_err err = judge_whole(a, q, f, why);
     q->reader.today = DAY_NONE; /* The file's age counts for all its payments. */
     if (err != SG_OK || *why != NULL) {

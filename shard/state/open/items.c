@@ -23,6 +23,7 @@ static enum sg_err of_file(struct rows *r, const struct counters_row *c, uint64_
     }
     *out = (struct open_item){.number = file};
     out->kind = file_open_item(&f, &out->money);
+    out->is_of_entries = out->kind == OPEN_REJECTED && f.answer != FILE_ANSWER_REJECTED;
     bool is_answer = out->kind != OPEN_TAKEN && out->kind != OPEN_NEVER_UPLOADED && f.answered_ms != 0;
     out->why = is_answer ? f.answer_why : f.reason;
     out->since_ms = is_answer ? f.answered_ms : f.taken_ms != 0 ? f.taken_ms : f.sealed_ms;
@@ -296,7 +297,8 @@ const char *open_item_id(const struct open_item *item, struct arena *a)
 
 const char *open_item_command(const struct open_item *item, struct aba shard, struct arena *a)
 {
-    return arena_printf(a, "shardgate %s", fill(open_kinds[item->kind].command, item, shard, a));
+    return arena_printf(a, "shardgate %s%s", fill(open_kinds[item->kind].command, item, shard, a),
+                        item->is_of_entries ? " --entries ID[,ID...]" : "");
 }
 
 const char *open_item_text(const struct open_item *item, struct aba shard, struct arena *a)

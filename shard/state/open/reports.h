@@ -10,6 +10,7 @@ struct open_item {
     uint64_t number; /* Of its file; 0: it has none. */
     struct money money;
     bool is_lower_bound; /* Not all its payments were added up. */
+    bool is_of_entries;  /* The bank has rejected single entries, and not the file. */
     int64_t since_ms;
     uint64_t version; /* It changes when the item gets worse. An acknowledgment holds for one version. */
     struct span why;

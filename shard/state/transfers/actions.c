@@ -188,6 +188,10 @@ static const char *resend_refusal(const struct payment_facts *f, enum payment_st
     if (file->answer != FILE_ANSWER_NONE && !is_rejected) {
         return "the bank says that it has it, and could pay it twice";
     }
+    if (file->has_rejected_entries && !is_rejected) {
+        return "the bank has rejected only some of its payments, and would pay the others twice. Use "
+               "'shardgate files requeue --entries'";
+    }
     if (file->is_confirmed) {
         return "the bank has confirmed that it has it, and could pay it twice";
     }

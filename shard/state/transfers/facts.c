@@ -34,7 +34,8 @@ static struct file_facts file_facts_of(const struct file_row *f)
                                                !f->confirmed_by_totals,
                                .is_echoed = is_reported && f->is_only_echoed,
                                .is_forwarded = is_reported && !f->is_only_echoed,
-                               .has_requeued = f->requeued.count > 0};
+                               .has_requeued = f->requeued.count > 0,
+                               .has_rejected_entries = f->rejected.count > 0};
 }
 
 struct payment_facts facts_of_member(const struct fact_reader *r, const struct file_row *f,

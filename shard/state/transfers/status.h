@@ -52,9 +52,10 @@ struct file_facts {
     bool
         is_answer_ambiguous; /* It was uploaded more than once, and the bank's answer may be about either time. */
     bool is_confirmed;
-    bool is_echoed;    /* The bank has reported entries of it in a reconciliation file. */
-    bool is_forwarded; /* A return or a NOC shows that the bank has sent entries of it on. */
-    bool has_requeued; /* Payments have left it. */
+    bool is_echoed;            /* The bank has reported entries of it in a reconciliation file. */
+    bool is_forwarded;         /* A return or a NOC shows that the bank has sent entries of it on. */
+    bool has_requeued;         /* Payments have left it. */
+    bool has_rejected_entries; /* An operator has recorded single entries as rejected. */
 };
 
 struct retry_facts {

@@ -110,7 +110,7 @@ static enum sg_err fill_open_items(struct shard_summary *out, struct rows *rows,
     for (size_t i = 0; i < count; i++) {
         out->open[items[i].kind].count += items[i].money.count;
         out->open[items[i].kind].cents += items[i].money.debit.n + items[i].money.credit.n;
-        trouble(out, open_kinds[items[i].kind].name, "%s. Run: %s", open_item_text(&items[i], shard, a),
+        trouble(out, open_kinds[items[i].kind].name, "%s. Run '%s'", open_item_text(&items[i], shard, a),
                 open_item_command(&items[i], shard, a));
     }
     return err;

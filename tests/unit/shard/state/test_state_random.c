@@ -222,7 +222,8 @@ static void step_hook(struct state_world *w)
 /* Long after: all that has ended goes, or as much of it as one command takes. */
 static void step_expire(struct state_world *w)
 {
-    struct command c = {.kind = COMMAND_EXPIRE, .level = LEVEL_RETENTION};
+    struct command c = {.kind = COMMAND_EXPIRE,
+                        .level = w->a.level > LEVEL_RETENTION ? w->a.level : LEVEL_RETENTION};
     c.expire.count = 1 + (uint32_t)test_random_below(&w->of_keys, 30);
     w->a.later_ms = w->b.later_ms = (RETENTION_DAYS + 1) * INT64_C(86400000);
     assert_int_equal(apply(w, &c).err, SG_OK);

@@ -265,6 +265,8 @@ static void recorded_facts_outrank_an_operator(void **state)
     REFUSES(ACTION_RETRY, RETURNED("R01"), .is_former_file_accepted = true);
     REFUSES(ACTION_RESEND, UPLOADED, .file.is_confirmed = true);
     REFUSES(ACTION_RESEND, UPLOADED, .file.is_echoed = true);
+    REFUSES(ACTION_RESEND, UPLOADED, .file.has_rejected_entries = true);
+    ALLOWS(ACTION_RESEND, UPLOADED, .file.has_rejected_entries = true, .file.answer = FILE_ANSWER_REJECTED);
     ALLOWS(ACTION_RESEND, UPLOADED, .file.is_echoed = true, .file.answer = FILE_ANSWER_REJECTED);
     REFUSES(ACTION_RESEND, UPLOADED, .file.has_requeued = true, .file.answer = FILE_ANSWER_REJECTED);
 }
