@@ -174,6 +174,8 @@ bool judge_applies_nocs(struct submitter *q, struct transfer *t, struct arena *t
         duty_judge(q->env, err, kv_damage());
         duty_read_end(&r);
     }
+    size_t lookups = nocs.count + (++q->noc_probes_count % NOC_PROBES_PER_LOOKUP == 0 ? 1 : 0);
+    q->lookups_left -= lookups < q->lookups_left ? (unsigned)lookups : q->lookups_left;
     if (err != SG_OK && s->shard.apply_nocs && !may_have_answer(q, t)) {
         rejection_init(&faults);
         rejection_add(&faults, FIELD_NONE,

@@ -53,7 +53,8 @@ struct submitter {
     unsigned judged_left;             /* and transfers judged. */
     struct shard_submit *ended;       /* Answered, done() is due. */
     struct shard_submit **ended_tail;
-    bool has_nocs; /* noc_any(), as of the start of this turn. */
+    bool has_nocs;             /* noc_any(), as of the start of this turn. */
+    unsigned noc_probes_count; /* Receivers that were looked up among the NOCs. */
     struct twins twins;
     struct submit_outlook outlook;
     struct task end;  /* Calls done() from a turn of its own. */

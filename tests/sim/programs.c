@@ -6,6 +6,7 @@
 
 #include "proto/base/mem.h"
 #include "shard/ports/poster.h"
+#include "tests/sim/books.h"
 #include "tests/sim/programs.h"
 #include "tests/sim/rows.h"
 
@@ -139,7 +140,8 @@ static void hear(struct sim *s, const struct letter *l, const struct letter_even
 static void screen(struct sim *s, unsigned shard, struct post_question *q)
 {
     uint64_t roll = s->calm ? 9 : sim_below(s, 10);
-    struct promise *p = people_promise(s, shard, q->transfer.id);
+    struct promise careless = {.is_let_go = false}; /* That operator's payments are in the books instead. */
+    struct promise *p = books_are_kept(s) ? &careless : people_promise(s, shard, q->transfer.id);
     if (p == NULL) {
         sim_fail(s, "I-35", "shard %u has a payment screened that nobody has asked for", shard);
     }
@@ -245,7 +247,7 @@ void programs_check(struct rows_read *r, const struct transfer_row *row, struct 
     struct transfer t;
     uint64_t from = s->plan.programs > 0 ? told_of(s, r->shard)->named_index : 0;
     if (from != 0 && row->index > from && row->held_index == 0 &&
-        transfer_decode(row->encoded, a, &t) == SG_OK && t.reverses.n == 0) {
+        transfer_decode(row->encoded, a, &t) == SG_OK && t.reverses.n == 0 && t.dishonors == 0) {
         sim_fail(s, "I-35", "%s, shard %u: transfer %" PRIu64 " was taken without being screened",
                  r->host->name, r->shard, row->seq);
     }

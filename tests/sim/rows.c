@@ -244,8 +244,9 @@ static const struct decoded *decoded_of(struct rows_read *r, const struct transf
         if (transfer_decode(row->encoded, a, &t) != SG_OK) {
             sim_fail(r->host->sim, "I-9", "%s: transfer %" PRIu64 " cannot be read", r->host->name, row->seq);
         }
-        *d = (struct decoded){checksum,        t.amount.n, t.side, t.sec, span_is(t.originator, "globex"),
-                              t.trace_sequence};
+        *d = (struct decoded){
+            checksum,         t.amount.n,      t.side, t.sec, span_is(t.originator, "globex"),
+            t.trace_sequence, t.reverses.n > 0};
     }
     return d;
 }

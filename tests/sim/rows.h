@@ -30,6 +30,7 @@ struct decoded {
     enum sec sec;
     bool is_globex;      /* Its originator. */
     uint32_t kept_trace; /* Of its NACHA file; 0: it gets one. */
+    bool is_reversal;
 };
 
 /* What the rows of the transfers say, by seq. */

@@ -71,11 +71,18 @@ static bool takes(struct span stream, enum side side, enum sec sec, bool is_glob
                                                        : span_is(stream, rest) && side == SIDE_CREDIT);
 }
 
+/* A reversal goes with its original's stream, or by its own side if that had none. */
+static bool follows(struct span stream, enum side side, enum sec sec, bool is_globex, bool is_reversal)
+{
+    return takes(stream, side, sec, is_globex) ||
+           (is_reversal && takes(stream, side == SIDE_DEBIT ? SIDE_CREDIT : SIDE_DEBIT, sec, is_globex));
+}
+
 void streams_check_paid(struct sim *s, const struct promise *p, const struct sealed *file, unsigned bank)
 {
     const struct transfer *t = &p->transfer;
     struct span stream = span_str(file->stream);
-    if (!takes(stream, t->side, t->sec, span_is(t->originator, "globex"))) {
+    if (!follows(stream, t->side, t->sec, span_is(t->originator, "globex"), t->reverses.n > 0)) {
         sim_fail(s, "I-34", "transfer %s is in %s of stream %s, which takes no such payment", p->id,
                  file->name, file->stream);
     }
@@ -87,7 +94,7 @@ void streams_check_paid(struct sim *s, const struct promise *p, const struct sea
 void streams_check_row(struct rows_read *r, const struct transfer_row *row, const struct decoded *t)
 {
     char name[STREAM_NAME_SIZE_MAX + 1];
-    if (!takes(row->stream, t->side, t->sec, t->is_globex)) {
+    if (!follows(row->stream, t->side, t->sec, t->is_globex, t->is_reversal)) {
         sim_fail(r->host->sim, "I-34",
                  "%s, shard %u: transfer %" PRIu64 " goes with stream %s, which takes no such payment",
                  r->host->name, r->shard, row->seq, span_cstr(row->stream, name, sizeof name));
