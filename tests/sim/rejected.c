@@ -289,7 +289,9 @@ bool rejected_has_left(struct rows_read *r, const struct file_row *f, uint64_t s
     if (d == NULL && f->is_withdrawn && f->state == FILE_ABANDONED) {
         return true; /* The checks of abandoned files show that no bank has it. */
     }
-    bool is_rejected = false;
+    /* A payment may be canceled after one of the acknowledgments of returned.c has rejected its file. */
+    bool is_rejected = d == NULL && row.state == TRANSFER_CANCELLED &&
+                       returned_has_said(r->host->sim, f->seal.name, FILE_ANSWER_REJECTED);
     if (state_member(&r->rows, f->seal.file, seq, &r->arena, &then) != SG_OK) {
         sim_fail(r->host->sim, "I-6", "%s: transfer %" PRIu64 " of shard %u was never in file %" PRIu64,
                  r->host->name, seq, r->shard, f->seal.file);

@@ -166,6 +166,12 @@ static struct verdict *verdict_of(struct sim *s, struct span name)
     return NULL;
 }
 
+bool returned_has_said(struct sim *s, struct span name, enum file_answer a)
+{
+    const struct verdict *v = s->returned != NULL ? verdict_of(s, name) : NULL;
+    return v != NULL && v->is_said[a];
+}
+
 void returned_note(struct sim *s, const char *name, enum file_answer a)
 {
     struct verdict *v = verdict_of(s, span_str(name));

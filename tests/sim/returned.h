@@ -19,6 +19,7 @@ void returned_say(struct sim *s, unsigned shard, const char *name, enum file_ans
 void returned_send_back(struct sim *s, unsigned shard, struct span file);
 /* The bank has decided this about a file, and has not said so yet. */
 void returned_note(struct sim *s, const char *name, enum file_answer a);
+bool returned_has_said(struct sim *s, struct span name, enum file_answer a);
 /* It returns the entry at this place of a file, or sends a NOC that asks for RETURNED_NEW_ACCOUNT. */
 #define RETURNED_NEW_ACCOUNT "NEW4711"
 void returned_send_entry(struct sim *s, unsigned shard, struct span file, size_t place, const char *code);

@@ -154,6 +154,20 @@ static json_t *hook_summary(const struct command *c)
                         (unsigned long long)c->hook.to);
 }
 
+static json_t *window_summary(const struct command *c)
+{
+    const struct window_id *w = c->kind == COMMAND_CLOSE    ? &c->close.window
+                                : c->kind == COMMAND_MISSED ? &c->missed.window
+                                                            : &c->window_done.window;
+    return view_text(span_str(w->name));
+}
+
+static json_t *release_summary(const struct command *c)
+{
+    return hold_summary(c->release.shard, c->release.file,
+                        c->release.payments ? "payments" : c->release.window);
+}
+
 static json_t *command_summary(const struct command *c)
 {
     switch (c->kind) {
@@ -164,11 +178,9 @@ static json_t *command_summary(const struct command *c)
     case COMMAND_SCREEN:
         return view_text(c->screen.id);
     case COMMAND_CLOSE:
-        return view_text(span_str(c->close.window.name));
     case COMMAND_MISSED:
-        return view_text(span_str(c->missed.window.name));
     case COMMAND_WINDOW_DONE:
-        return view_text(span_str(c->window_done.window.name));
+        return window_summary(c);
     case COMMAND_SEAL:
         return view_text(c->seal.name);
     case COMMAND_SETTINGS:
@@ -187,8 +199,7 @@ static json_t *command_summary(const struct command *c)
         return json_sprintf("file %llu attempt %llu", (unsigned long long)c->file.file,
                             (unsigned long long)c->file.attempt);
     case COMMAND_RELEASE:
-        return hold_summary(c->release.shard, c->release.file,
-                            c->release.payments ? "payments" : c->release.window);
+        return release_summary(c);
     case COMMAND_SUSPEND:
         return hold_summary(c->suspend.shard, c->suspend.file, c->suspend.window);
     case COMMAND_HOOK:

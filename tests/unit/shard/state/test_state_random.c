@@ -486,6 +486,16 @@ static void step_review(struct state_world *w)
     }
 }
 
+static void step_repairs(struct state_world *w, unsigned step)
+{
+    if (step % 20 == 10 && w->a.level >= LEVEL_STATUS) {
+        step_take(w);
+        step_bulk(w);
+        step_review(w);
+        state_check(w);
+    }
+}
+
 static struct command_result decide(struct state_world *w, const struct command *act, uint64_t number,
                                     const char *by)
 {
@@ -588,12 +598,7 @@ static unsigned run(uint64_t seed, unsigned outcomes[OUTCOMES], unsigned done[CO
             step_expire(w);
             state_check(w);
         }
-        if (i % 20 == 10 && w->a.level >= LEVEL_STATUS) {
-            step_take(w);
-            step_bulk(w);
-            step_review(w);
-            state_check(w);
-        }
+        step_repairs(w, i);
         step(w);
         state_check(w);
     }
