@@ -292,6 +292,13 @@ bool rejected_has_left(struct rows_read *r, const struct file_row *f, uint64_t s
     /* A payment may be canceled after one of the acknowledgments of returned.c has rejected its file. */
     bool is_rejected = d == NULL && row.state == TRANSFER_CANCELLED &&
                        returned_has_said(r->host->sim, f->seal.name, FILE_ANSWER_REJECTED);
+    struct transfer t;
+    if (is_rejected && transfer_decode(row.encoded, &r->arena, &t) == SG_OK) {
+        struct promise *p = people_promise(r->host->sim, r->shard, t.id);
+        if (p != NULL) {
+            p->files = 0; /* The bank does not pay what it has rejected. */
+        }
+    }
     if (state_member(&r->rows, f->seal.file, seq, &r->arena, &then) != SG_OK) {
         sim_fail(r->host->sim, "I-6", "%s: transfer %" PRIu64 " of shard %u was never in file %" PRIu64,
                  r->host->name, seq, r->shard, f->seal.file);
