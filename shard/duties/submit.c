@@ -337,7 +337,10 @@ static void entry_take(struct submitter *q, struct submit_entry *e, struct shard
             s->answered_count++;
             continue;
         }
-        q->lookups_left -= q->lookups_left > 0 && transfer_original(&t).n > 0 ? 1 : 0;
+        if (transfer_original(&t).n > 0) { /* With streams, the original is read again for its stream. */
+            unsigned lookups = q->env->settings->s.shard.streams_count > 0 ? 2 : 1;
+            q->lookups_left -= lookups < q->lookups_left ? lookups : q->lookups_left;
+        }
         if (judge_refuses(q, &t, &answers_of(s)->texts, &s->checked[i]) ||
             (!is_in_review && !judge_applies_nocs(q, &t, &answers_of(s)->texts, &s->checked[i]))) {
             limit_errors(answers_of(s), &s->checked[i]);

@@ -67,7 +67,9 @@ static void look_at_queues(void *arg)
  * close by the clock, and files that stood their test. */
 static void must_be_idle(struct sim *s)
 {
-    uint64_t until_us = s->now_us + 1000 * s->plan.calm_ms;
+    uint64_t backlog_us =
+        inbound_laid(s) * REQUESTS_OF_FILE * s->plan.bank_max_us; /* As in wait_for_banks(). */
+    uint64_t until_us = s->now_us + 1000 * s->plan.calm_ms + backlog_us;
     uint64_t most = (uint64_t)IDLE_COMMITS_MAX * (s->plan.shards + 2);
     uint64_t commits;
     do { /* What a bank laid down last may still be on its way. */
