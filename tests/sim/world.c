@@ -433,6 +433,8 @@ static const char *invariant_words(const char *number)
         {"I-47",
          "no receiver gets or pays more than was meant, or is debited for a credit that was not made"},
         {"I-48", "a payment's status says whether its money has moved"},
+        {"I-49", "no leader delivers a file that is taken for delivery by hand"},
+        {"I-50", "a rejected or pended payment stands in an open item"},
         {"I-40", "a payment leaves a file only if its bank has not taken it"},
         {"I-45", "a payment keeps the trace of its own request"},
         {"I-39", "no two voters of a shard stand in one zone while there are enough"},
