@@ -245,7 +245,7 @@ static enum sg_err scan_table(struct slice *s, enum state_table table)
            (err = store_walk_next(&walk, &s->scan->after, &value)) == SG_OK) {
         struct state_key key = key_number(table, s->scan->after);
         struct transfer_row row;
-        struct transfer t;
+        struct transfer t = {.effective_date = DAY_NONE};
         err = store_must(s->reader.rows, &key, read_payment(s, s->scan->after, &row, &t));
         if (err == SG_OK) {
             err = table == TABLE_FOLLOW_UPS ? check_sent(s, &row, &t) : check_waiting(s, &row, &t);
