@@ -184,10 +184,10 @@ def test_one_rejected_entry_moves_alone():
         c.run("files", "answer", A, 1, "--as", "rejected", "--entries", bad["id"], "--reason", "a call")
         item = c.ask("open-items", "list", A)["open_items"][0]
         check("--entries" in item["command"], f"the next step: {item}")
-        for verb in ("requeue", "resend"):
-            c.run("files", verb, A, 1, "--reason", "the bank rejected one", status=4)
-        c.run("files", "requeue", A, 1, "--entries", bad["id"])
-        c.run("files", "resend", A, 1, "--reason", "the bank rejected one", status=4)
+        for _ in ("before the entry has left", "after it"):
+            for verb in ("requeue", "resend"):
+                c.run("files", verb, A, 1, "--reason", "the bank rejected one", status=4)
+            c.run("files", "requeue", A, 1, "--entries", bad["id"])
         same([status_of(c, p) == "scheduled" for p in (bad, *good)], [True, False, False], "payments that go again")
 
 

@@ -1,6 +1,7 @@
 /* Banks decide about files that they have: they accept one, or reject it, or some of its payments, and never say another
  * thing later. People have what was rejected put into the next file, and ask for it where nothing was, too. Now and then a
  * bank sends back a payment by the number that it had in the rejected file. A payment is paid once (I-6). */
+#include "shard/state/inbound/returns.h"
 #include "tests/sim/rejected.h"
 
 #include <inttypes.h>
@@ -26,6 +27,7 @@ struct decision {
     struct bytes file;   /* As the bank reads it. */
     struct bytes traces; /* uint32_t: of those that it does not take. */
     bool is_asked;       /* In the calm: for these, and nobody has answered yet. */
+    bool is_refused;     /* A requeue of it was refused. */
 };
 
 struct rejected {
@@ -127,9 +129,9 @@ static void reject_one(void *arg)
 static void asked(struct client_call *c, const struct reply *r)
 {
     struct decision *d = c->impl;
-    (void)r;
     if (d != NULL) {
         d->is_asked = false;
+        d->is_refused = d->is_refused || (r != NULL && r->err == SG_CONFLICT);
     }
 }
 
@@ -231,11 +233,48 @@ static size_t first_left(struct rows_read *r, const struct decision *d, const st
         uint64_t seq = 0;
         enum sg_err err = state_member_of_trace(&r->rows, &f->seal, traces[i], &seq);
         err = err == SG_OK && seq != 0 ? state_transfer_by_seq(&r->rows, seq, &r->arena, &row) : SG_NOTFOUND;
-        if (err == SG_OK && row.file == f->seal.file) {
+        struct transfer t;
+        if (err == SG_OK && row.file == f->seal.file && row.changed != 0 &&
+            transfer_decode(row.encoded, &r->arena, &t) == SG_OK) {
+            /* With its NOC the bank says that it has paid it, from a former file. So it must stay. */
+            people_promise(r->host->sim, r->shard, t.id)->files = 1;
+        } else if (err == SG_OK && row.file == f->seal.file) {
             return i;
         }
     }
     return count;
+}
+
+static void ignore_reply(struct client_call *c, const struct reply *r)
+{
+    (void)c;
+    (void)r; /* An exception that is still open is dismissed again. */
+}
+
+/* A return by a former trace number keeps a payment in its file, until an operator dismisses that exception. */
+static void dismiss_exceptions(struct sim *s, struct rows_read *r, const struct file_row *f)
+{
+    struct page page = {.rows_max = OPEN_ITEM_VISITS_MAX};
+    struct item_row *items = NULL;
+    size_t count = 0;
+    count = state_items_page(&r->rows, &page, ITEMS_OPEN, &r->arena, &items, &count) == SG_OK ? count : 0;
+    for (size_t i = 0; i < count; i++) {
+        struct transfer_row row;
+        char number[24];
+        if (items[i].item.seq == 0 ||
+            state_transfer_by_seq(&r->rows, items[i].item.seq, &r->arena, &row) != SG_OK ||
+            row.file != f->seal.file || row.doubts_count == 0) {
+            continue;
+        }
+        (void)snprintf(number, sizeof number, "%" PRIu64, items[i].number);
+        struct request_arg args[] = {{span_str("id"), span_str(number)},
+                                     {span_str("reason"), span_str("sent in error")}};
+        struct request dismissal = {.kind = REQUEST_EXCEPTIONS_RESOLVE,
+                                    .routing_number = sim_shard_aba(r->shard),
+                                    .args = args,
+                                    .args_count = 2};
+        (void)client_send(s, &dismissal, 1, false, ignore_reply, NULL);
+    }
 }
 
 bool rejected_all_left(struct sim *s, char *why, size_t why_size)
@@ -254,6 +293,9 @@ bool rejected_all_left(struct sim *s, char *why, size_t why_size)
         }
         bool is_there = state_file_by_name(&r.rows, span_str(d->name), &r.arena, &f) == SG_OK;
         size_t left = is_there ? first_left(&r, d, &f) : d->traces.n;
+        if (left * sizeof(uint32_t) < d->traces.n && !d->is_asked) {
+            dismiss_exceptions(s, &r, &f);
+        }
         rows_read_end(&r);
         if (left * sizeof(uint32_t) < d->traces.n) {
             (void)snprintf(why, why_size, "payments of %s are in it still, which its bank has rejected",
@@ -262,8 +304,11 @@ bool rejected_all_left(struct sim *s, char *why, size_t why_size)
         }
         if (left * sizeof(uint32_t) < d->traces.n && !d->is_asked) {
             d->is_asked = true;
-            if (d->answer == FILE_ANSWER_PARTLY) {
+            if (d->answer == FILE_ANSWER_PARTLY || d->is_refused) {
                 name_entries(d, left, entries);
+            }
+            if (d->is_refused) { /* One at a time, so that a payment that must stay does not stop the others. */
+                entries[strcspn(entries, ",")] = '\0';
             }
             ask(s, REQUEST_FILES_REQUEUE, d->shard, d->name, entries, "the bank has said so by telephone", d);
         }

@@ -164,7 +164,7 @@ static enum sg_err judge_all(struct apply *a, struct requeuer *q, const struct f
     struct state_key key = key_number(TABLE_MEMBERS, f->seal.file);
     size_t left = 0;
     if (f->state == FILE_UPLOADED && f->answer != FILE_ANSWER_REJECTED &&
-        f->rejected.count > 0) {
+        f->rejected.count + f->requeued.count > 0) {
         *why = "the bank has rejected only some of its payments. Name those with --entries. If it has "
                "rejected the "
                "whole file, record that with 'shardgate files answer'";
