@@ -145,6 +145,7 @@ static const struct wire_field answer_fields[] = {
     {4, WIRE_SPAN, ANSWER_AT(subject), 0, REASON_SIZE_MAX},
     {5, WIRE_SPAN, ANSWER_AT(why), 0, REASON_SIZE_MAX},
     {6, WIRE_BOOL, ANSWER_AT(is_of_batch), 0, 1},
+    {7, WIRE_SPAN, ANSWER_AT(batches), 0, (int64_t)SEAL_BATCHES_MAX *BATCH_ANSWER_SIZE},
 };
 static const struct wire_message answer_message = {
     &shardgate__v1__answer__descriptor,
@@ -331,6 +332,7 @@ static const struct wire_field seal_fields[] = {
     {25, WIRE_U64, SEAL_AT(offsets_hash), 0, ENTRY_HASH_MODULUS - 1},
     {30, WIRE_SPAN, SEAL_AT(stream), 0, STREAM_NAME_SIZE_MAX},
     {31, WIRE_U32, SEAL_AT(trace_last), 0, TRACE_SEQUENCE_MAX},
+    {32, WIRE_SPAN, SEAL_AT(batches), 0, (int64_t)SEAL_BATCHES_MAX *SEAL_BATCH_SIZE},
 };
 
 /* A body's members lie in struct command itself. */

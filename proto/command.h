@@ -91,6 +91,13 @@ struct file_totals {
     uint64_t hash; /* Entry hash of the file control record. */
 };
 
+/* A batch of a built file is a record of these parts: its number(4), its first and last trace sequence number(4, 4), and
+ * its fingerprint. A file's row keeps the records without the fingerprints. */
+#define BATCH_RANGE_SIZE 12
+#define SEAL_BATCH_SIZE (BATCH_RANGE_SIZE + BATCH_PRINT_SIZE)
+/* The bank's answer about one batch: its number(4) and a file_answer(1). */
+#define BATCH_ANSWER_SIZE 5
+
 struct command_seal {
     struct window_id window;
     uint64_t file;    /* Number of the file in the shard, from 1; the next one. */
@@ -114,7 +121,8 @@ struct command_seal {
      * out, and the sum over their receiving banks. From LEVEL_BALANCED on. */
     uint32_t offsets_count;
     uint64_t offsets_hash;
-    struct span stream; /* Whose payments it has; empty: the shard has no streams. From LEVEL_STREAMS on. */
+    struct span stream;  /* Whose payments it has; empty: the shard has no streams. From LEVEL_STREAMS on. */
+    struct span batches; /* SEAL_BATCH_SIZE bytes each. From LEVEL_STATUS on. */
     /* Transfer sequence numbers in the file's order; in_steps: the first ones, SEAL_STEPs name the rest. */
     uint64_t *members;
     size_t members_count;
@@ -218,6 +226,7 @@ struct command_answer {
     struct span subject;     /* The file, as the bank names it. */
     struct span why;         /* As the bank says it; or why it was not understood. */
     bool is_of_batch;        /* It says nothing of the file's other batches. */
+    struct span batches;     /* BATCH_ANSWER_SIZE bytes each. From LEVEL_STATUS on. */
 };
 
 /* A transfer that no file can be made with, by the leader's trial. */

@@ -150,6 +150,8 @@ static const struct wire_field file_fields[] = {
     {73, WIRE_U64, FILE_AT(paid_elsewhere.count), 0, UINT64_MAX},
     {74, WIRE_I64, FILE_AT(paid_elsewhere.debit), 0, INT64_MAX},
     {75, WIRE_I64, FILE_AT(paid_elsewhere.credit), 0, INT64_MAX},
+    {76, WIRE_SPAN, FILE_AT(batches), 0, (int64_t)SEAL_BATCHES_MAX *BATCH_RANGE_SIZE},
+    {77, WIRE_SPAN, FILE_AT(batch_answers), 0, SEAL_BATCHES_MAX},
 };
 
 #define MONEY_AT(member) offsetof(struct money, member)
@@ -257,6 +259,7 @@ static const struct wire_field counters_fields[] = {
     {101, WIRE_U64, COUNTERS_AT(live_until_seq), 0, UINT64_MAX},
     {102, WIRE_I64, COUNTERS_AT(items_since_ms), 0, INT64_MAX},
     {103, WIRE_BOOL, COUNTERS_AT(wants_close), 0, 1},
+    {104, WIRE_U64, COUNTERS_AT(restored_file), 0, UINT64_MAX},
 };
 
 #define EVENT_FIELD_AT(member) offsetof(struct event_field, member)

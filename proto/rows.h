@@ -199,6 +199,8 @@ struct file_row {
     uint64_t settle_days;   /* Effective entry dates that are not announced yet. Bit n is creation_day + n. */
     struct money rejected;  /* Entries in it that an operator has recorded as rejected. */
     struct money paid_elsewhere; /* ABANDONED: its payments that are recorded so. */
+    struct span batches;         /* BATCH_RANGE_SIZE bytes each. */
+    struct span batch_answers;   /* A file_answer for each of them, or empty. */
 };
 /* None of its payments is in it any more. */
 bool file_is_requeued(const struct file_row *f);
@@ -438,6 +440,7 @@ struct counters_row {
     uint64_t live_until_seq; /* Payments below this were accepted before a stream stopped uploading. */
     int64_t items_since_ms;  /* Older answers of the bank make no open item: 0.2.0 no longer reported them. */
     bool wants_close;        /* The payments of a withdrawn file wait for a window. */
+    uint64_t restored_file;  /* Files below this one were built before the last restore. */
 };
 
 /* The shard's money before the first command of a quarter of an hour in which any moved. Each

@@ -229,6 +229,7 @@ static struct shard *shard_new(const struct shard_options *o)
         .zone = o->zone,
         .catalog_settings = o->settings,
         .origin_turn = o->origin_turn,
+        .inbound_sharers = o->inbound_sharers,
         .participant = o->participant,
         .catalog_level = o->level,
         .clock = o->clock,

@@ -35,6 +35,8 @@ struct shard_options {
     /* Of the shards that send with this one's immediate origin, which is it (from 0), and of
      * how many? So their files are never of one minute. NULL: it is the only one. */
     uint32_t (*origin_turn)(void *impl, uint32_t *turns);
+    /* The ODFIs, 4 bytes each, of other shards that fetch the same files from the bank. NULL: there are none. */
+    struct span (*inbound_sharers)(void *impl);
     /* The level that the catalog stands at as this node knows it (0: not known yet), and
      * the first program that speaks it. */
     uint32_t (*level)(void *impl, struct span *program);

@@ -354,8 +354,10 @@
 #define FILE_REVERSE_REFUSED 1000  /* with so many refused ones it answers, and is asked again. */
 #define REVERSAL_BANKING_DAYS 5    /* From the settlement of a payment until it can be taken back. */
 #define DUPLICATE_BANKING_DAYS 10  /* A NACHA batch that repeats one of this period is a duplicate. */
-#define DUPLICATE_VISITS_MAX 256   /* Files with the same batch, and payments of each, that are looked at. */
-#define BATCH_PRINT_SIZE 16        /* Bytes of a batch's fingerprint. */
+#define SEAL_BATCHES_MAX \
+    200 /* The first batches of a built file, whose fingerprints and trace numbers are kept. */
+#define DUPLICATE_VISITS_MAX 256 /* Files with the same batch, and payments of each, that are looked at. */
+#define BATCH_PRINT_SIZE 16      /* Bytes of a batch's fingerprint. */
 #define OWN_FILE_VISITS_MAX \
     4096                  /* A submitted NACHA file is compared with this many of the shard's newest files. */
 #define STALE_DAYS 7      /* An effective date more days in the past is reported. */
@@ -624,11 +626,12 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define INBOUND_NAME_SIZE_MAX 191            /* Of a file at the bank. */
 #define INCOMING_MAX_CENTS \
     (AMOUNT_MAX_CENTS * (long long)(INBOUND_SIZE_MAX_BYTES / 40)) /* In one inbound file. */
-#define RETURNS_ITEMS 500      /* Entries of such a file, applied by one command, at most; */
-#define RETURNS_ITEMS_USUAL 84 /* so many hold the writer for a millisecond, */
-#define RETURNS_EVERY_MS 3     /* so often, while there are more; */
-#define RETURNS_AT_ONCE 8      /* so many such commands are under way. */
-#define REQUEUE_MEMBERS 300    /* Payments of a rejected file, put back by one command; */
+#define RETURNS_ITEMS 500           /* Entries of such a file, applied by one command, at most; */
+#define RETURNS_ITEMS_USUAL 84      /* so many hold the writer for a millisecond, */
+#define RETURNS_EVERY_MS 3          /* so often, while there are more; */
+#define RETURNS_AT_ONCE 8           /* so many such commands are under way. */
+#define INBOUND_SHARED_MS 259200000 /* A file stays this long in a directory that other shards fetch from. */
+#define REQUEUE_MEMBERS 300         /* Payments of a rejected file, put back by one command; */
 #define INBOUND_TROUBLE_MS \
     (4ll * 86400000)        /* status shows a failed or rejected file so long: over a long weekend. */
 #define REQUEUE_ENTRIES 200 /* so many can be named, when it is not all of them. */

@@ -90,6 +90,7 @@ struct duty_env {
     const struct zone *(*zone)(void *impl, struct span name);
     struct span (*catalog_settings)(void *impl, struct aba routing_number, uint64_t *version);
     uint32_t (*origin_turn)(void *impl, uint32_t *turns);        /* As shard_options.origin_turn. */
+    struct span (*inbound_sharers)(void *impl);                  /* As shard_options.inbound_sharers. */
     uint32_t (*catalog_level)(void *impl, struct span *program); /* As shard_options.level. */
     struct duty_clock_view (*clock)(void *impl);                 /* As shard_options.clock. */
     /* As in shard_options. */
@@ -214,5 +215,10 @@ void duty_alert(struct duty_env *e, uint64_t file, const char *reason);
 /* Failures in a row to the next wait: doubles from UPLOAD_RETRY_MIN_MS to
  * UPLOAD_RETRY_MAX_MS, the upper half of it by chance. */
 uint64_t duty_backoff_ms(struct duty_env *e, uint32_t tries);
+
+static inline struct span duty_inbound_sharers(const struct duty_env *e)
+{
+    return e->inbound_sharers != NULL ? e->inbound_sharers(e->names_impl) : SPAN_NONE;
+}
 
 #endif

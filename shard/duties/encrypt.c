@@ -48,11 +48,10 @@ static void note_receivers(const struct duty_env *e, uint32_t key, struct comman
     c->submit.receivers = span_of(prints, count * RECEIVER_SIZE);
 }
 
-/* The batch's hash is keyed, so that nobody can test a guessed batch against a disk. */
 static void note_batches(const struct duty_env *e, uint32_t key, struct command *c, struct arena *a)
 {
     uint8_t *prints = NULL;
-    uint8_t print[KEY_SIZE] = {0};
+    uint8_t print[BATCH_PRINT_SIZE] = {0};
     struct span last = SPAN_NONE;
 
     for (size_t i = 0; c->level >= LEVEL_STATUS && i < c->submit.transfers_count; i++) {
@@ -64,11 +63,8 @@ static void note_batches(const struct duty_env *e, uint32_t key, struct command 
             prints = arena_array(a, c->submit.transfers_count, BATCH_PRINT_SIZE);
             c->submit.batches = span_of(prints, c->submit.transfers_count * BATCH_PRINT_SIZE);
         }
-        if (!span_eq(hash, last) && key != 0) {
-            keyring_print(e->keys, hash, print);
-        } else if (!span_eq(hash, last)) {
-            struct digest plain = digest_of(hash);
-            memcpy(print, plain.b, BATCH_PRINT_SIZE);
+        if (!span_eq(hash, last)) {
+            fingerprint_stored(hash, key != 0 ? e->keys : NULL, print);
         }
         last = hash;
         memcpy(prints + i * BATCH_PRINT_SIZE, print, BATCH_PRINT_SIZE);

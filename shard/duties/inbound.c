@@ -173,6 +173,9 @@ static void judge(struct inbound_errand *x)
     } else if (!is_known) {
         x->as_it_is = false;
         errand_watch(x);
+    } else if (is_here && duty_inbound_sharers(e).n > 0 &&
+               duty_now_ms(e) < row.begun_ms + INBOUND_SHARED_MS) {
+        errand_next(x); /* Other shards have yet to fetch it. */
     } else if (is_here || is_early) {
         take_away(x, row.number);
     } else if (x->as_it_is) {

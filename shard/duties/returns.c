@@ -13,6 +13,7 @@ struct returns_work {
     struct kv *kv;
     const struct keyring *keys;
     struct returns_reading reading; /* The duty's, until this work is back. */
+    struct span sharers;            /* In the arena. */
     enum sg_err err;
     struct arena arena; /* Of command. */
     struct command command;
@@ -83,8 +84,9 @@ static void work_run(struct work *work)
         read.rows.keys = w->keys;
         w->err = state_requeue_next(&read.rows, &w->command);
         w->err = w->err == SG_NOTFOUND ? state_bulk_next(&read.rows, &w->command) : w->err;
-        w->err = w->err == SG_NOTFOUND ? state_returns_next(&read.rows, &w->reading, &w->arena, &w->command)
-                                       : w->err;
+        w->err = w->err == SG_NOTFOUND
+                     ? state_returns_next(&read.rows, &w->reading, w->sharers, &w->arena, &w->command)
+                     : w->err;
         duty_read_end(&read);
     }
 }
@@ -156,6 +158,7 @@ void returns_look(struct returns *r)
     w->group = e->routing_number.n;
     w->kv = e->kv;
     w->keys = e->keys;
+    w->sharers = arena_dup(&w->arena, duty_inbound_sharers(e));
     w->reading = r->reading;
     r->reading = (struct returns_reading){.inbound = 0};
     r->is_reading = true;

@@ -365,6 +365,8 @@ static void start(struct sealing *s)
     w->job.parked_count = s->parked_count;
     w->job.level = e->level;
     w->job.keys = e->keys;
+    uint32_t key = 0;
+    w->job.is_encrypted = duty_key(e, &key) == SG_OK && key != 0;
     w->job.step_members = e->seal_step_members;
     w->job.now_ms = duty_now_ms(e);
     w->job.walk_window = s->sealing;

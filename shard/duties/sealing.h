@@ -81,6 +81,7 @@ struct sealing_job {
     uint64_t group;
     struct kv *kv;
     const struct keyring *keys;
+    bool is_encrypted;       /* New payments are, and the keys are here. */
     uint32_t level;          /* That of the command, and so of the file. */
     uint32_t step_members;   /* A file with more members is sealed in steps of so many, or of fewer with
                               * many addenda. */

@@ -12,6 +12,7 @@
 #include "shard/duties/sealing.h"
 #include "shard/state/inbound/match.h"
 #include "shard/state/files/member.h"
+#include "shard/ach/import/fingerprint.h"
 
 #define MINUTES_A_DAY 1440
 
@@ -196,6 +197,10 @@ static void encode_seal(struct draft *d, const char *name)
     c.seal.size_bytes = d->file.file.n;
     c.seal.sha256 = sha256_of(span_bytes(&d->file.file));
     seal_totals(&c.seal, &d->file.totals, d->entries, d->count);
+    if (j->level >= LEVEL_STATUS) {
+        c.seal.batches =
+            fingerprint_batches(span_bytes(&d->file.file), j->is_encrypted ? j->keys : NULL, d->arena);
+    }
     shorten_steps(j, &c.seal);
     uint64_t *members = arena_array(d->arena, d->count, sizeof *members);
     c.seal.members = members;

@@ -213,6 +213,15 @@ MUST_USE enum sg_err catalog_plan(const struct catalog_model *m, const struct cl
                                   struct arena *a, struct catalog_plan *out, char *why, size_t why_size);
 /* One more shard: as another one is, and what can't be the same is left out. */
 struct shard_settings catalog_shard_like(const struct shard_settings *other, struct aba routing_number);
+/* Does this shard poll exactly the inbound directories of the catch-all's template? template may be NULL. */
+bool catalog_shares_inbound(uint32_t level, const struct shard_settings *template,
+                            const struct shard_settings *s);
+/* Give a shard that the catch-all creates its template's inbound directories. It removes no file from them. */
+void catalog_inherit_inbound(uint32_t level, const struct shard_settings *template, struct shard_settings *s,
+                             struct arena *a);
+/* Append the ODFI (4 bytes) of each other shard that shares those directories with s. */
+void catalog_inbound_sharers(const struct catalog_model *m, const struct shard_settings *s,
+                             struct bytes *out);
 /* Somebody pays to a routing number that no shard has: one is made for it, if the defaults want that. Without changes:
  * it is refused. */
 void catalog_plan_unknown(const struct catalog_model *m, struct aba routing_number, struct arena *a,

@@ -147,6 +147,7 @@ struct fetch_row {
     struct span dir, match;
     struct aba shard; /* 0: our own files go there. */
     bool takes_away;
+    bool is_shared; /* With the catch-all's template, so that files stay until all have fetched them. */
 };
 
 static int by_dir_and_match(const void *a, const void *b)
@@ -165,7 +166,7 @@ static size_t add_inbound(struct judge *j, const struct shard_settings *s, struc
     for (size_t i = 0; i < s->inbound_count; i++) {
         const struct inbound_settings *d = &s->inbound[i];
         rows[i] = (struct fetch_row){place(j->a, e, d->dir), d->match.n > 0 ? d->match : span_str("*"),
-                                     s->routing_number, d->deletes || d->move_to.n > 0};
+                                     s->routing_number, d->deletes || d->move_to.n > 0, false};
     }
     return s->inbound_count;
 }
@@ -184,7 +185,7 @@ static enum sg_err judge_inbound(struct judge *j, const struct fetch_row *x, con
                             "bank lays files for us",
                             aba_text(y->shard, a));
     }
-    return !span_eq(x->match, y->match) || !(x->takes_away || y->takes_away)
+    return !span_eq(x->match, y->match) || !(x->takes_away || y->takes_away) || (x->is_shared && y->is_shared)
                ? SG_OK
                : judge_refuse(j,
                               "shards %s and %s: inbound: both fetch the same files, and what one takes away "
@@ -214,9 +215,11 @@ static enum sg_err judge_keys(struct judge *j, const struct shard_settings *s, c
 
 static enum sg_err check_inbound(struct judge *j)
 {
+    const struct shard_settings *template = NULL;
     size_t count = 2 * j->c->endpoints_count;
     for (size_t i = 0; i < j->c->shards_count; i++) {
         count += j->c->shards[i].inbound_count;
+        template = j->c->shards[i].routing_number.n == j->c->template.n ? &j->c->shards[i] : template;
     }
     if (count == 2 * j->c->endpoints_count) {
         return SG_OK;
@@ -232,7 +235,9 @@ static enum sg_err check_inbound(struct judge *j)
     for (size_t i = 0; err == SG_OK && i < j->c->shards_count; i++) {
         size_t n = add_inbound(j, &j->c->shards[i], &rows[count]);
         err = judge_keys(j, &j->c->shards[i], &rows[count]);
-        count += n;
+        for (size_t k = 0; k < n; k++) {
+            rows[count++].is_shared = catalog_shares_inbound(j->level, template, &j->c->shards[i]);
+        }
     }
     qsort(rows, count, sizeof *rows, by_dir_and_match);
     for (size_t i = 1; err == SG_OK && i < count; i++) {

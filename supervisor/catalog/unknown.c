@@ -32,6 +32,7 @@ void catalog_plan_unknown(const struct catalog_model *m, struct aba routing_numb
         return;
     }
     struct shard_settings s = catalog_shard_like(&template->settings, routing_number);
+    catalog_inherit_inbound(m->level.level, &template->settings, &s, a);
     s.made_for = m->cluster.unknown_routing_number;
     if (s.made_for == UNKNOWN_PARK) {
         s.hold = s.originators;

@@ -6,7 +6,7 @@ import urllib.request
 
 import plain_ach
 from bank import AchFile, Bank
-from harness import A, Cluster, check, main, same, settings, transfer, transfers, until
+from harness import A, Cluster, check, main, routing_number, same, settings, transfer, transfers, until
 from returned import returned
 from test_build import BANK, COMPANIES
 
@@ -138,11 +138,13 @@ def test_delivery_by_hand():
         seal_paused(c, [canceled])
         c.run("files", "cancel", A, 3, "--reason", "delivered through the portal")
         same(status_of(c, canceled), "cancelled", "after the runbook of 0.2.0")
-        c.run("files", "resolve", A, 3, "--as", "uploaded", "--reason", "portal")
+        said = c.cli("files", "resolve", A, 3, "--as", "uploaded", "--reason", "portal").stdout
+        check("submitted again under new IDs" in said, f"the warning: {said}")
         check(status_of(c, canceled) in ("sent", "settled"), "a corrected file's payment is paid")
         ledger = c.ask("ledger", A)
         check(ledger["adds_up"], f"the ledger: {ledger}")
-        same(c.ask("files", "reverse", A, 3, "--originator", "nobody")["accepted"], 0, "reversals for another originator")
+        for option in ("--originator", "--submitted-file"):
+            check("typo" in c.cli("files", "reverse", A, 3, option, "typo").stderr, f"a mistyped {option} is an error")
         same(c.ask("files", "reverse", A, 3, "--dry-run")["payments"]["entries"], 1, "reversals in the preview")
         same(c.ask("files", "reverse", A, 3, "--reason", "wrong amount")["accepted"], 1, "reversals after the preview")
         c.hashes_equal(A)
@@ -203,6 +205,23 @@ def test_a_duplicate_stays_held_when_its_original_is_canceled():
         same([status_of(c, p) for p in first + second], ["cancelled", "cancelled", "held", "held"], "statuses")
 
 
+def test_returns_reach_a_shard_that_the_catch_all_created():
+    new = routing_number(77)
+    with Cluster() as c:
+        d = Desk(c)
+        inbound = f"[{{dir: {d.outbox}, every: 1s, after: delete}}]"
+        c.apply(f'defaults: {{unknown_routing_number: create, template: "{A}"}}\n' + settings(A, more={"inbound": inbound}))
+        payment = transfer(new)
+        c.accept([payment])
+        c.run("windows", "close", new)
+        c.wait_files(new, "uploaded")
+        with open(os.path.join(d.outbox, "returns.ach"), "wb") as f:
+            f.write(returned(d.bank.files()[-1].data, [(0, "R01", "", None)]))
+        until("it is returned", lambda: c.ask("transfers", "show", new, payment["id"])["status"] == "returned")
+        until("the template has read the file", lambda: [row["state"] for row in d.inbound()] == ["done"])
+        same((open_items(c), os.listdir(d.outbox)), ({}, ["returns.ach"]), "the template's open items, and the bank's copy")
+
+
 def test_bulk_decisions():
     with Cluster() as c:
         Desk(c)
@@ -211,7 +230,12 @@ def test_bulk_decisions():
         c.run("transfers", "mark-paid", A, held[0]["id"], "--reason", "paid by wire")
         again = c.submit([held[0]])
         check("paid outside" in str(again) and "id of its own" not in str(again), f"the advice for a replay: {again}")
-        for options, count in ((["--restored"], 0), (["--originator", "nobody"], 0), (["--dry-run"], 449), ([], 449), ([], 0)):
+        for option in ("--originator", "--submitted-file"):
+            said = c.cli("transfers", "release", A, "--all", "--reason", "reviewed", option, "typo")
+            check(said.returncode != 0 and "typo" in said.stderr, f"a mistyped {option} is an error: {said}")
+        said = c.cli("transfers", "release", A, held[0]["id"])
+        check(said.returncode != 0 and "paid_elsewhere" in said.stdout + said.stderr, f"a refused release names the status: {said}")
+        for options, count in ((["--restored"], 0), (["--dry-run"], 449), ([], 449), ([], 0)):
             answer = c.ask("transfers", "release", A, "--all", "--reason", "reviewed", *options)
             same(answer["payments"]["entries"], count, f"released with {options}")
         same((status_of(c, held[0]), status_of(c, held[-1])), ("paid_elsewhere", "scheduled"), "statuses")
@@ -235,11 +259,16 @@ def test_rejected_files_and_batches():
         shown = c.ask("files", "show", 2, "--shard", A)
         same([shown["answer"], shown["answer_reason"]], ["partly", "batch 2 REJECTED; batch 3 REJECTED"], "by batch")
         c.run("files", "requeue", 2, "--shard", A, status=4)  # The bank pays the other batches.
+        paid, *unpaid = (status_of(c, {"id": e.id}) for e in second.entries)
+        check(paid in ("sent", "settled") and unpaid == ["rejected", "rejected", "unknown", "unknown"], f"statuses by batch: {paid}, {unpaid}")
+        c.run("files", "requeue", 2, "--shard", A, "--entries", second.entries[0].id, "--reason", "a typo", status=4)
         c.run("files", "requeue", 2, "--shard", A, "--entries", second.entries[1].id)
         for text in ("4;REJECTED\n", "2;REJECTED\n"):
             d.put(f"{second.name};{text}".encode())
         same([text.partition(":")[0] for text in d.alerts() if "REJECTED" in text and "accepted" in text],
              [f"the bank has not accepted {which} payments of this file" for which in ("all", "further")], "each batch once")
+        d.put(f"{second.name};2;OK\n".encode())
+        same(status_of(c, {"id": second.entries[1].id}), "unknown", "a requeued payment whose batch is accepted after all")
 
 
 def test_batches_of_two_files_in_one_answer():

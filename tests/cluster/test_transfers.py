@@ -303,7 +303,10 @@ def check_taken_in(c, made):
     with open(made, encoding="ascii") as f, open(other, "w", encoding="ascii") as g:
         g.write(f.read().replace("GOLDIE LOCKS", "GOLDEN LOCKS", 1))
     same(submitted(made), ("accepted", 60), "a file of 60 entries")
-    same(submitted(made), ("folded", 0), "the same file again")
+    again = c.ask("transfers", "submit", made)["results"]
+    same({(r["outcome"], r["state"], r["duplicate_of"]) for r in again}, {("folded", "held", own["duplicate_of"])},
+         "the shard's own batches are held under another header")
+    c.run("transfers", "release", A, "--all", "--reason", "they are to be paid again")
     same(submitted(other, status=1), ("refused", 0), "another file of the same origin, date, time and modifier")
     c.run("windows", "close", A)
     until("a second file", lambda: len(c.files(A)) == 2)

@@ -74,7 +74,7 @@ void at_bank_read(struct state_rig *rig, struct arena *a)
     while (err == SG_OK) {
         state_rig_read(rig, &rows);
         struct returns_reading reading = {.inbound = 0};
-        err = state_returns_next(&rows, &reading, a, &c);
+        err = state_returns_next(&rows, &reading, SPAN_NONE, a, &c);
         returns_reading_release(&reading);
         state_rig_read_end(&rows);
         if (err == SG_OK) {

@@ -135,7 +135,7 @@ bool returned_next(struct returned_world *w, struct command *c)
     struct rows rows;
     state_rig_read(&w->rig, &rows);
     struct returns_reading reading = {.inbound = 0};
-    enum sg_err err = state_returns_next(&rows, &reading, &w->arena, c);
+    enum sg_err err = state_returns_next(&rows, &reading, SPAN_NONE, &w->arena, c);
     returns_reading_release(&reading);
     state_rig_read_end(&rows);
     assert_true(err == SG_OK || err == SG_NOTFOUND);

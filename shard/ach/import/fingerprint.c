@@ -43,6 +43,52 @@ void fingerprint_add(struct digest *sum, const struct ach_parsed_batch *b, const
     }
 }
 
+void fingerprint_stored(struct span hash, const struct keyring *keys, uint8_t out[BATCH_PRINT_SIZE])
+{
+    uint8_t keyed[KEY_SIZE];
+
+    if (keys != NULL) {
+        keyring_print(keys, hash, keyed);
+        memcpy(out, keyed, BATCH_PRINT_SIZE);
+    } else {
+        const struct digest plain = digest_of(hash);
+        memcpy(out, plain.b, BATCH_PRINT_SIZE);
+    }
+}
+
+struct span fingerprint_batches(struct span file, const struct keyring *keys, struct arena *a)
+{
+    uint8_t *records = arena_array(a, SEAL_BATCHES_MAX, SEAL_BATCH_SIZE);
+    struct ach_walk *walk = ach_walk_new((struct ach_content){.all = file});
+    const struct ach_parsed_batch *batch;
+    const struct ach_parsed_entry *entry;
+    struct digest sum = {.b = {0}};
+    char why[1]; /* Not read: the walk cannot fail. */
+    char hash[2 * BATCH_PRINT_SIZE + 1];
+    size_t count = 0;
+    enum sg_err err = SG_OK;
+
+    while (count < SEAL_BATCHES_MAX &&
+           (err = ach_walk_next(walk, &batch, &entry, why, sizeof why)) == SG_OK) {
+        uint8_t *record = records + count * SEAL_BATCH_SIZE;
+        if (entry != NULL) {
+            uint32_t trace = (uint32_t)(entry->trace % ((uint64_t)TRACE_SEQUENCE_MAX + 1));
+            be32_put(record + 4, digest_is_none(&sum) ? trace : be32_get(record + 4));
+            be32_put(record + 8, trace);
+            fingerprint_add(&sum, batch, entry);
+            continue;
+        }
+        be32_put(record, batch->number);
+        fingerprint_stored(span_str(hex_text(span_of(sum.b, BATCH_PRINT_SIZE), hash)), keys,
+                           record + BATCH_RANGE_SIZE);
+        sum = (struct digest){.b = {0}};
+        count++;
+    }
+    CHECK(err == SG_OK || err == SG_NOTFOUND); /* The verifier has accepted the file. */
+    ach_walk_free(walk);
+    return span_of(records, count * SEAL_BATCH_SIZE);
+}
+
 void fingerprint_of_records(const uint8_t *header, const uint8_t *control, char out[FINGERPRINT_FILE_SIZE])
 {
     (void)snprintf(out, FINGERPRINT_FILE_SIZE, "%.*s %.*s", FH_DATE_SIZE + FH_TIME_SIZE + 1,

@@ -6,6 +6,7 @@
 #include "proto/base/hash.h"
 #include "proto/command.h"
 #include "shard/ach/format/parse.h"
+#include "proto/base/keyring.h"
 
 #define FINGERPRINT_BATCH_KEY "batch_hash"
 #define FINGERPRINT_FILE_KEY "file_control" /* Only the file's first payment has it. */
@@ -15,6 +16,12 @@
 
 /* Add an entry to its batch's hash, which starts as zeros. The order of entries and their trace numbers do not count. */
 void fingerprint_add(struct digest *sum, const struct ach_parsed_batch *b, const struct ach_parsed_entry *e);
+
+/* Write the fingerprint that is stored for a batch's hash, as metadata spells that. With keys it is keyed, so that nobody can
+ * test a guessed batch against a disk. keys is NULL if the shard encrypts nothing. */
+void fingerprint_stored(struct span hash, const struct keyring *keys, uint8_t out[BATCH_PRINT_SIZE]);
+/* Return command_seal.batches for a file that was built, in the arena. keys is as above. */
+struct span fingerprint_batches(struct span file, const struct keyring *keys, struct arena *a);
 
 /* Write the creation date (YYMMDD, at the start), time and modifier, the entry hash and the totals of a file from its
  * header and control records. */

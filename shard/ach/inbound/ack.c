@@ -243,6 +243,20 @@ static struct span without_directory(struct span name)
     return name;
 }
 
+/* Return 0 unless the text is a batch number: up to seven digits. */
+static uint32_t batch_number(struct span text)
+{
+    uint32_t number = 0;
+
+    for (size_t i = 0; i < text.n; i++) {
+        if (text.n > 7 || text.p[i] < '0' || text.p[i] > '9') {
+            return 0;
+        }
+        number = number * 10 + (uint32_t)(text.p[i] - '0');
+    }
+    return number;
+}
+
 static void judge(const struct ack_form *form, const struct span all[FIELDS], struct arena *a,
                   struct ack_said *out)
 {
@@ -253,6 +267,8 @@ static void judge(const struct ack_form *form, const struct span all[FIELDS], st
     out->answer = all[ANSWER].n > 0 ? answer_of(form, all[ANSWER]) : FILE_ANSWER_NONE;
     out->reason = all[REASON];
     out->is_of_batch = find(form->lines[0], span_str(marks[BATCH])) < form->lines[0].n;
+    out->batch = out->is_of_batch ? batch_number(all[BATCH]) : 0;
+    out->batch_answer = out->answer;
     if (out->is_of_batch && (out->answer == FILE_ANSWER_REJECTED || out->answer == FILE_ANSWER_PARTLY)) {
         out->answer = FILE_ANSWER_PARTLY; /* The bank may pay the other batches. */
         out->reason = span_str(arena_printf(a, "batch " SPAN_FMT " " SPAN_FMT "%s" SPAN_FMT,

@@ -29,6 +29,8 @@ struct ack_said {
     char modifier;
     enum file_answer answer;
     bool is_of_batch;
+    uint32_t batch;                /* Its number, or 0 if the text has none. */
+    enum file_answer batch_answer; /* About that batch alone. */
     struct span reason;
     const char *fault; /* What is wrong, of which nothing may follow; NULL: all is there. */
 };

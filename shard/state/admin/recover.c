@@ -103,6 +103,7 @@ static enum sg_err hold_files(struct apply *a, struct recovery *x)
     for (uint64_t life = 0; err == SG_OK && life <= x->lives_between; life++) {
         err = leave_numbers(a, x->time_ms);
     }
+    a->counters.restored_file = a->command->level >= LEVEL_STATUS ? a->counters.next_file : 0;
     err = err == SG_OK ? proposals_reject(a, span_str("recovery")) : err;
     err = err == SG_OK ? requeue_stop(a) : err;
     err = err == SG_OK ? store_index(a->rows, key_table(TABLE_BULK), false) : err;

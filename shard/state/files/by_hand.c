@@ -99,11 +99,16 @@ static enum sg_err revive(struct apply *a, struct file_row *f)
     be64_put(indexes + 8, a->index);
     counters_revive(&a->counters, &f->seal.totals);
     a->counters.paid_elsewhere = money_minus(a->counters.paid_elsewhere, f->paid_elsewhere);
-    const char *why = arena_printf(a->arena,
-                                   "this canceled file is now recorded as delivered, with %" PRIu64
-                                   " payments that were also paid elsewhere. "
-                                   "Cancel or reverse those, and any that were submitted again",
-                                   f->paid_elsewhere.count);
+    const char *why =
+        "this file was canceled, and its payments now count as sent. Cancel or reverse any that were "
+        "submitted again under new IDs";
+    if (f->paid_elsewhere.count > 0) {
+        why = arena_printf(a->arena,
+                           "%s. Payments that were recorded as paid elsewhere (%" PRIu64
+                           ") are paid twice, unless that meant this file",
+                           why, f->paid_elsewhere.count);
+    }
+    a->result.reason = span_str(arena_printf(a->arena, "warning: %s", why));
     f->paid_elsewhere = (struct money){.count = 0};
     f->abandoned_ms = 0;
     err = store_mark(a->rows, key, span_of(indexes, sizeof indexes));

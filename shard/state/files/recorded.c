@@ -91,6 +91,7 @@ static void record_file(struct apply *a, struct file_row *f, struct span reason)
     f->answered_ms = file_time(a);
     f->answer_why = reason;
     f->answer_inbound = 0;
+    f->batch_answers = SPAN_NONE;
     answer_note_contradiction(a, f, before);
 }
 

@@ -12,6 +12,7 @@
 #include "shard/state/transfers/facts.h"
 #include "shard/state/transfers/waiting.h"
 #include "shard/state/rows/file_money.h"
+#include "shard/state/holds/restored.h"
 
 /* --- May they go? ---------------------------------------------------------------------------------------- */
 
@@ -184,6 +185,12 @@ static enum sg_err judge_all(struct apply *a, struct requeuer *q, const struct f
 
 /* --- They go ----------------------------------------------------------------------------------------------- */
 
+static bool is_held_for_restore(const struct apply *a, const struct file_row *f)
+{
+    return a->command->kind == COMMAND_REQUEUE && !f->is_withdrawn &&
+           file_predates_restore(&a->counters, f->seal.file);
+}
+
 /* As if it were newly due: who seals the next file dates it. */
 static enum sg_err put_back(struct apply *a, const struct requeuer *q, struct file_row *f, uint64_t seq,
                             struct arena *scratch, struct rates_count *rates)
@@ -219,7 +226,12 @@ static enum sg_err put_back(struct apply *a, const struct requeuer *q, struct fi
     money_count(&a->result.money, t.side, t.amount);
     rates_sent(a, rates, &t);
     err = err == SG_OK ? store_put_transfer(a->rows, &row, &a->scratch) : err;
-    return err == SG_OK ? store_mark(a->rows, key_number(TABLE_PENDING, seq), SPAN_NONE) : err;
+    err = err == SG_OK ? store_mark(a->rows, key_number(TABLE_PENDING, seq), SPAN_NONE) : err;
+    if (err != SG_OK || !is_held_for_restore(a, f)) {
+        return err;
+    }
+    err = store_must(a->rows, &key, store_get_transfer(a->rows, seq, scratch, &row));
+    return err == SG_OK ? apply_keep(a, &row, span_str(RESTORE_REPAIR)) : err;
 }
 
 static enum sg_err put_back_all(struct apply *a, const struct requeuer *q, struct file_row *f,
@@ -234,6 +246,11 @@ static enum sg_err put_back_all(struct apply *a, const struct requeuer *q, struc
     }
     arena_release(&scratch);
     a->has_effect = true;
+    if (is_held_for_restore(a, f)) {
+        a->result.reason =
+            span_str("they are held, because the lost cluster may have requeued them before the restore. "
+                     "Ask the bank, then run 'shardgate transfers release --all --restored'");
+    }
     return err == SG_OK ? rates_left_end(a, &rates, f->seal.file) : err;
 }
 

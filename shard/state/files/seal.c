@@ -15,6 +15,8 @@
 #include "shard/state/rows/modifier.h"
 #include "shard/state/transfers/reversal.h"
 #include "shard/state/transfers/waiting.h"
+#include "shard/state/rows/file_batches.h"
+#include "shard/state/transfers/duplicate.h"
 
 /* What a SEAL needs of the rows, and what was found of its members. */
 struct seal_work {
@@ -118,6 +120,9 @@ static const char *judge_numbers(const struct apply *a, const struct command_sea
     if (s->creation_day.n < day_of(EFFECTIVE_YEAR_MIN, 1, 1).n ||
         s->creation_day.n > day_of(EFFECTIVE_YEAR_MAX, 12, 31).n) {
         return "creation day not in 2000 to 2099";
+    }
+    if (s->batches.n > 0 && (a->command->level < LEVEL_STATUS || s->batches.n % SEAL_BATCH_SIZE != 0)) {
+        return "its list of batches is malformed";
     }
     if (!is_file_name(s->name)) {
         return "file name empty, hidden or not plain characters";
@@ -477,7 +482,9 @@ static enum sg_err store_file(struct apply *a, const struct seal_work *s)
     file.seal.members = NULL;
     file.seal.members_count = 0;
     file.seal.in_steps = false;
+    file_batches_keep(&file, a->arena);
     enum sg_err err = partner_make(a, &s->settings, &file);
+    err = err == SG_OK ? duplicates_add_built(a, s->seal) : err;
     if (err == SG_OK) {
         err = store_put_file(a->rows, &file);
     }

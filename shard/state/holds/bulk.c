@@ -1,11 +1,11 @@
 /* BULK: release many held payments, or record them as paid elsewhere, in bounded steps. One row keeps the command and its
  * progress, so that any leader finishes it. */
-#include "shard/ach/import/intake.h"
 #include "shard/state/families.h"
 #include "shard/state/holds/restored.h"
 #include "shard/state/rows/counters.h"
 #include "shard/state/rows/store.h"
 #include "shard/state/transfers/decide.h"
+#include "shard/state/transfers/filter.h"
 
 #define HEAD_SIZE 9
 
@@ -45,6 +45,11 @@ static enum sg_err bulk_put(struct apply *a, const struct bulk *b)
     return err;
 }
 
+static struct payment_filter filter_of(const struct command *c)
+{
+    return (struct payment_filter){c->bulk.originator, c->bulk.submitted_file};
+}
+
 /* A bulk release never overrides screening, and with --restored it ends no hold but the restore's. */
 static bool is_selected(const struct bulk *b, const struct transfer_row *row, const struct transfer *t)
 {
@@ -58,11 +63,7 @@ static bool is_selected(const struct bulk *b, const struct transfer_row *row, co
     if (c->bulk.is_restored && (note == RESTORE_NONE || (is_release && note == RESTORE_HELD_BEFORE))) {
         return false;
     }
-    struct span file = SPAN_NONE;
-    uint64_t place = 0;
-    return (c->bulk.originator.n == 0 || span_eq(c->bulk.originator, t->originator)) &&
-           (c->bulk.submitted_file.n == 0 ||
-            (ach_intake_split(t->id, &file, &place) && span_eq(file, c->bulk.submitted_file)));
+    return filter_selects(filter_of(c), t);
 }
 
 static enum sg_err decide(struct apply *a, struct bulk *b, struct transfer_row *row)
@@ -117,6 +118,11 @@ enum sg_err apply_bulk(struct apply *a)
     }
     if (!b.is_done) {
         return apply_refuse(a, SG_CONFLICT, "another bulk command is still running. Try again in a moment");
+    }
+    const char *why = NULL;
+    err = filter_check(a->rows, filter_of(c), a->arena, &why);
+    if (err != SG_OK || why != NULL) {
+        return err != SG_OK ? err : apply_refuse(a, SG_NOTFOUND, "%s", why);
     }
     b = (struct bulk){.seen_index = c->proposal != 0 ? c->proposal : a->index, .command = *c};
     return step(a, &b);

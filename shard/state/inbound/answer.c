@@ -6,6 +6,7 @@
 #include "shard/state/files/outcome.h"
 #include "shard/state/files/push.h"
 #include "shard/state/rows/attempts.h"
+#include "shard/state/rows/file_batches.h"
 
 void answer_forget(struct file_row *f)
 {
@@ -13,6 +14,7 @@ void answer_forget(struct file_row *f)
     f->answered_ms = 0;
     f->answer_why = SPAN_NONE;
     f->answer_inbound = 0;
+    f->batch_answers = SPAN_NONE;
 }
 
 bool answer_tells(const struct file_row *f)
@@ -191,7 +193,15 @@ static enum sg_err take(struct apply *a, const struct command_answer *x, uint64_
     }
     bool is_further = x->answer == FILE_ANSWER_PARTLY && f.answer == FILE_ANSWER_PARTLY &&
                       !is_within(apply_text(a, x->why, REASON_SIZE_MAX), f.answer_why); /* Another batch. */
-    return x->answer > f.answer || is_contrary || is_further ? answered(a, &f, x, inbound) : SG_OK;
+    struct batch_changes batches = file_batches_answer(&f, x->batches, a->arena);
+    if (batches.is_contradicted && f.requeued.count > 0) {
+        f.contradicted_index = a->index;
+    }
+    if (x->answer > f.answer || is_contrary || is_further) {
+        return answered(a, &f, x, inbound);
+    }
+    a->has_effect = a->has_effect || batches.has_changed;
+    return batches.has_changed ? store_put_file(a->rows, &f) : SG_OK;
 }
 
 enum sg_err answer_apply(struct apply *a, const struct inbound_row *f, uint64_t *odd)

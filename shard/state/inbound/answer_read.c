@@ -1,4 +1,7 @@
 /* What a leader reads of a text about our files. */
+#include <string.h>
+
+#include "proto/level.h"
 #include "shard/ach/inbound/ack.h"
 #include "shard/state/inbound/answer.h"
 #include "shard/state/inbound/inbound.h"
@@ -86,6 +89,20 @@ static struct span subject_of(struct arena *a, const struct ack_said *said)
         arena_printf(a, "the file of %s with modifier %c", day_text(said->date, day), said->modifier));
 }
 
+static void add_batch(struct arena *a, struct command_answer *x, const struct ack_said *said)
+{
+    if (said->batch == 0 || x->batches.n == (size_t)SEAL_BATCHES_MAX * BATCH_ANSWER_SIZE) {
+        return;
+    }
+    uint8_t *all = arena_room(a, x->batches.n + BATCH_ANSWER_SIZE);
+    if (x->batches.n > 0) {
+        memcpy(all, x->batches.p, x->batches.n);
+    }
+    be32_put(all + x->batches.n, said->batch);
+    all[x->batches.n + 4] = (uint8_t)said->batch_answer;
+    x->batches = span_of(all, x->batches.n + BATCH_ANSWER_SIZE);
+}
+
 /* What is understood neither as an answer nor as a file of ours is not about us: a line of headings, for one. */
 static enum sg_err take(struct rows *r, const struct ack_said *said, struct arena *a, struct command *c)
 {
@@ -115,9 +132,11 @@ static enum sg_err take(struct rows *r, const struct ack_said *said, struct aren
         if (same->file == x.file && same->answer == x.answer) {
             const char *both = arena_printf(a, SPAN_FMT "; " SPAN_FMT, SPAN_ARG(same->why), SPAN_ARG(x.why));
             same->why = x.why.n > 0 ? short_text(a, span_str(both)) : same->why;
+            add_batch(a, same, said);
             return SG_OK;
         }
     }
+    add_batch(a, &x, said);
     c->returns.answers[c->returns.answers_count++] = x;
     return SG_OK;
 }
@@ -132,6 +151,7 @@ static enum sg_err take_all(struct rows *r, const struct settings *s, struct spa
     for (size_t i = 0; err == SG_OK && c->returns.answers_count == 0 && i < s->shard.ack_forms_count; i++) {
         struct ack_reader reader = {.form = &s->shard.ack_forms[i], .text = text, .arena = a};
         while (err == SG_OK && ack_next(&reader, &said)) {
+            said.batch = s->level >= LEVEL_STATUS ? said.batch : 0;
             err = take(r, &said, a, c);
             if (c->returns.answers_count > ACK_ANSWERS_MAX) {
                 c->returns.answers_count = 0;

@@ -30,9 +30,10 @@ struct returns_reading {
 void returns_reading_release(struct returns_reading *reading);
 
 /* The next items of the oldest inbound file that is not read to its end: c is filled, what it points to lies in the
- * arena, and reading stands behind it. SG_NOTFOUND: all are read. SG_NOKEY: r->keys can't read them. */
-MUST_USE enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, struct arena *a,
-                                        struct command *c);
+ * arena, and reading stands behind it. SG_NOTFOUND: all are read. SG_NOKEY: r->keys can't read them.
+ * sharers: as shard_options.inbound_sharers. Returns and NOCs of their payments are only counted. */
+MUST_USE enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, struct span sharers,
+                                        struct arena *a, struct command *c);
 
 /* --- Questions -------------------------------------------------------------------------------------- */
 

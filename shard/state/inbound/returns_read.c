@@ -207,7 +207,8 @@ struct returns_read {
     struct returns_piece *pieces;
     struct arena *arena; /* Of the command. */
     struct command *command;
-    uint64_t odfi; /* Of this shard. */
+    uint64_t odfi;       /* Of this shard. */
+    struct span sharers; /* The ODFIs of other shards that fetch this file too. */
     uint32_t level, key;
     bool is_incoming; /* By its directory no entry of the file is ours, whichever bank sent it. */
 };
@@ -255,13 +256,25 @@ static enum sg_err add_receiver(struct returns_read *read, struct command_item *
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
+static bool is_for_sharer(const struct returns_read *read, const struct command_item *item)
+{
+    uint64_t odfi = item->original_trace / TRACE_PREFIX;
+    bool is_found = false;
+    for (size_t at = 0; at < read->sharers.n; at += 4) {
+        is_found = is_found || be32_get(read->sharers.p + at) == odfi;
+    }
+    return is_found && odfi != read->odfi && item->kind != ITEM_UNREADABLE;
+}
+
 static enum sg_err take_item(struct returns_read *read, const struct ach_item *item)
 {
     struct command *c = read->command;
     struct command_item out = item_of(item, read->arena);
     bool is_offset = false;
     enum sg_err err = SG_OK;
-    if (item->kind == ITEM_ENTRY && (read->is_incoming || out.original_trace / TRACE_PREFIX != read->odfi)) {
+    if (is_for_sharer(read, &out) ||
+        (item->kind == ITEM_ENTRY &&
+         (read->is_incoming || out.original_trace / TRACE_PREFIX != read->odfi))) {
         c->returns.incoming_count++;
         (item->side == SIDE_DEBIT ? &c->returns.incoming_debit : &c->returns.incoming_credit)->n +=
             item->amount.n;
@@ -370,8 +383,8 @@ static enum sg_err read_items(struct returns_read *read, const struct inbound_ro
     return err;
 }
 
-enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, struct arena *a,
-                               struct command *c)
+enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, struct span sharers,
+                               struct arena *a, struct command *c)
 {
     struct inbound_row f;
     struct settings s;
@@ -396,6 +409,7 @@ enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, 
                                 .pieces = reading->pieces,
                                 .arena = a,
                                 .command = c,
+                                .sharers = f.dir.n > 0 ? sharers : SPAN_NONE,
                                 .odfi = match_odfi(&s.shard),
                                 .is_incoming = f.kind == INBOUND_INCOMING};
     c->returns.inbound = f.number;

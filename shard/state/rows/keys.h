@@ -58,6 +58,7 @@
  *   0x4a   file(8) other(8)           count(8): so many payments of the lower one went into the higher one
  *   0x50   fingerprint(16) file id    places(8, 8) of the first and last payment of that batch in the submitted NACHA file,
  *                                     its unit(8), and the id of the file that it repeats, if any; for ever (duplicate.h)
+ *   0x50   fingerprint(16) 0xff file(8)  empty: this built file has that batch; for ever
  *   0x51   -                          empty: there are rows 0x1a with a whole print, which hold the number(8) of a NOC (noc.h)
  *   0x52   seq(8)                     the balanced NACHA batch that starts with this payment; for ever (unit.h)
  *   0x58   file(8)                    empty: its row has the cause of an open item

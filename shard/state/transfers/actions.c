@@ -219,7 +219,31 @@ static const char *paid_elsewhere_refusal(const struct payment_facts *f, enum pa
                : NULL;
 }
 
+static const char *waiting_refusal(const struct payment_facts *f, enum payment_status s, struct arena *a)
+{
+    (void)a;
+    if (transfer_waits(f->state) || s == PAYMENT_REJECTED) {
+        return NULL;
+    }
+    return f->state == TRANSFER_SEALED ? "it is in a file" : "it is canceled";
+}
+
+static const char *release_refusal(const struct payment_facts *f, enum payment_status s, struct arena *a)
+{
+    return f->state == TRANSFER_PENDING
+               ? "no operator or rule holds it. 'shardgate transfers show' says what it waits for"
+               : waiting_refusal(f, s, a);
+}
+
 const struct action_rule action_rules[ACTIONS] = {
+    [ACTION_HOLD] = {"hold", IN(SCHEDULED) | IN(HELD) | IN(UNKNOWN),
+                     "It is in no file, and its window has not closed.", waiting_refusal},
+    [ACTION_RELEASE] = {"release", IN(HELD) | IN(UNKNOWN),
+                        "An operator, a rule, screening or a restore holds it.", release_refusal},
+    [ACTION_CANCEL] = {"cancel", IN(SCHEDULED) | IN(HELD) | IN(UNKNOWN) | IN(REJECTED),
+                       "It is in no file, and its window has not closed; or it is rejected, and is then "
+                       "never requeued or resent.",
+                       waiting_refusal},
     [ACTION_REVERSE] =
         {"reverse", AT_BANK,
          "It has no reversal, retry or dishonor. The reversal leaves within five banking days of "
@@ -260,8 +284,6 @@ const struct action_rule action_rules[ACTIONS] = {
     [ACTION_FOLLOW_PRENOTE] =
         {"send a payment that waits for it as a prenote", AT_BANK,
          "Its return period has ended. With `prenote_wait: 1`, it is enough that it is in a file.", NULL},
-    [ACTION_CANCEL_REJECTED] = {"cancel it although it is in a file", IN(REJECTED),
-                                "That ends requeue and resend for it.", NULL},
     [ACTION_TAKE] = {"take its file for delivery by hand", IN(SENDING), "A staged copy is withdrawn first.",
                      NULL},
     [ACTION_RECORD_DELIVERY] = {"record that its file was delivered",

@@ -6,6 +6,9 @@
 #include "shard/state/transfers/status.h"
 
 enum payment_action {
+    ACTION_HOLD,
+    ACTION_RELEASE,
+    ACTION_CANCEL,
     ACTION_REVERSE,
     ACTION_RETRY,
     ACTION_CORRECT,
@@ -17,7 +20,6 @@ enum payment_action {
     ACTION_RECORD_ACCEPTED,
     ACTION_RECORD_REJECTED,
     ACTION_FOLLOW_PRENOTE, /* The status is that of the prenote. */
-    ACTION_CANCEL_REJECTED,
     ACTION_TAKE,
     ACTION_RECORD_DELIVERY,
     ACTION_PAID_ELSEWHERE,

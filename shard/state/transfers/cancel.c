@@ -14,6 +14,7 @@
 #include "shard/state/files/requeue.h"
 #include "shard/state/transfers/facts.h"
 #include "shard/state/transfers/decide.h"
+#include "shard/state/transfers/recheck.h"
 
 #define WHY_SIZE 256
 
@@ -189,7 +190,7 @@ static enum sg_err cancel_sealed(struct apply *a, struct transfer_row *row)
 {
     const char *why = "";
     bool can_ask = a->command->level >= LEVEL_STATUS && row->file > a->counters.removed_file;
-    enum sg_err err = can_ask ? facts_refuse(a, ACTION_CANCEL_REJECTED, row, &why) : SG_OK;
+    enum sg_err err = can_ask ? facts_refuse(a, ACTION_CANCEL, row, &why) : SG_OK;
     if (err != SG_OK || why != NULL) {
         return err != SG_OK ? err : refuse_sealed(a, row);
     }
@@ -495,11 +496,46 @@ static enum sg_err decide_held(struct apply *a, struct transfer_row *row, struct
     check_failed(__FILE__, __LINE__, "a decoded command has a verdict");
 }
 
+/* Refuse what the table of actions does not allow for a payment that is pending or canceled. */
+static enum sg_err refuse_by_status(struct apply *a, const struct transfer_row *row, bool *refused)
+{
+    enum screen_verdict verdict = a->command->screen.verdict;
+    enum payment_action action = verdict == SCREEN_HOLD      ? ACTION_HOLD
+                                 : verdict == SCREEN_RELEASE ? ACTION_RELEASE
+                                                             : ACTION_CANCEL;
+    struct settings s = {.version = 0};
+    const struct fact_reader r = fact_reader_of(a, &s);
+    struct transfer t;
+    struct payment_report report = {.why = NULL};
+    const char *why = NULL;
+    enum sg_err err = facts_refuse(a, action, row, &why);
+
+    if (err == SG_OK && why != NULL && row->state == TRANSFER_PENDING) {
+        err = state_settings(a->rows, a->command->level, a->arena, &s);
+        err = err == SG_OK ? store_content(a->rows, row, a->arena, &t) : err;
+        err = err == SG_OK ? recheck_report(&r, row, &t, &report) : err;
+    }
+    *refused = err == SG_OK && why != NULL;
+    return !*refused ? err
+                     : apply_refuse(a, SG_CONFLICT, "cannot %s this payment: %s", action_rules[action].name,
+                                    report.why != NULL ? report.why : why);
+}
+
 /* Not held: the same decision once more, because its answer was lost, or one that comes too late. */
 static enum sg_err decide_other(struct apply *a, struct transfer_row *row, struct span reason)
 {
     enum screen_verdict verdict = a->command->screen.verdict;
     unsigned long long cancelled = row->cancelled_index;
+    bool is_repeated = row->state == TRANSFER_CANCELLED
+                           ? verdict == SCREEN_REFUSE && row->refused
+                           : verdict == SCREEN_RELEASE && row->released_index != 0;
+    if (a->command->level >= LEVEL_STATUS && row->state != TRANSFER_SEALED && !is_repeated) {
+        bool refused = false;
+        enum sg_err err = refuse_by_status(a, row, &refused);
+        if (err != SG_OK || refused) {
+            return err;
+        }
+    }
     if (row->state == TRANSFER_CANCELLED) {
         return verdict == SCREEN_REFUSE && row->refused
                    ? apply_same(a, "refused already, at log index %llu", cancelled)

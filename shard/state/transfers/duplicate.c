@@ -15,8 +15,40 @@
 #define DAY_MS 86400000
 #define FIXED_SIZE 24
 #define PREFIX_SIZE (1 + BATCH_PRINT_SIZE)
+#define BUILT 0xff /* Stands before the number of a built file in a key. No id begins with it. */
 
 CHECK_STATIC(STATE_KEY_SIZE >= PREFIX_SIZE + TRANSFER_ID_SIZE_MAX, "a fingerprint and an id are a key");
+
+static bool is_in_period(const struct fact_reader *r, struct day since)
+{
+    return r->today.n <= calendar_next(&r->settings->calendar, since, DUPLICATE_BANKING_DAYS).n;
+}
+
+/* Set *name to that of a built file, if it is recent and its payments are not canceled. */
+static enum sg_err find_built(struct apply *a, const struct settings *s, uint64_t file, struct span *name)
+{
+    const struct fact_reader r = fact_reader_of(a, s);
+    struct file_row f;
+    struct members_row members;
+    struct transfer_row first;
+    struct payment_facts facts;
+    enum sg_err err = store_get_file(a->rows, file, a->arena, &f);
+
+    err = err == SG_OK ? facts_of_file(&r, &f, &facts) : err;
+    if (err != SG_OK || !is_in_period(&r, facts.effective)) {
+        return err == SG_NOTFOUND ? SG_OK : err; /* Retention has removed it. */
+    }
+    if (file_is_requeued(
+            &f)) { /* Its payments were all requeued or canceled. The first one stands for them. */
+        err = store_get_members_at(a->rows, file, 0, a->arena, &members);
+        err = err == SG_OK ? store_get_transfer(a->rows, members.seqs[0], a->arena, &first) : err;
+        err = err == SG_OK ? facts_of_payment(&r, &first, &facts) : err;
+    }
+    if (err == SG_OK && payment_is_live(payment_status(&facts))) {
+        *name = apply_text(a, f.seal.name, TRANSFER_ID_SIZE_MAX);
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
 
 /* Does a payment of this batch still wait, or was one accepted or sent recently, and not canceled? */
 static enum sg_err is_recent(struct apply *a, const struct settings *s, struct span file, struct span places,
@@ -40,8 +72,7 @@ static enum sg_err is_recent(struct apply *a, const struct settings *s, struct s
         if (err == SG_OK && payment_is_live(payment_status(&f))) {
             struct day since = day_is_none(row.effective) ? (struct day){(int32_t)(row.accepted_ms / DAY_MS)}
                                                           : row.effective;
-            *recent = transfer_waits(row.state) ||
-                      r.today.n <= calendar_next(&s->calendar, since, DUPLICATE_BANKING_DAYS).n;
+            *recent = transfer_waits(row.state) || is_in_period(&r, since);
         }
         err = err == SG_NOTFOUND ? SG_OK : err;
         arena_reset(&scratch);
@@ -62,6 +93,11 @@ static enum sg_err find_original(struct apply *a, const struct settings *s, stru
         struct span key = arena_dup(a->arena, rows_key(&c));
         struct span file = span_of(key.p + PREFIX_SIZE, key.n - PREFIX_SIZE);
         struct span value;
+        if (file.n == 9 && file.p[0] == BUILT) {
+            err = find_built(a, s, be64_get(file.p + 1), &d->of);
+            recent = d->of.n > 0;
+            continue;
+        }
         err = rows_get(a->rows, key, &value);
         if (err == SG_OK) {
             err = value.n < FIXED_SIZE ? store_corrupt(a->rows, &d->key, "no batch")
@@ -162,4 +198,19 @@ enum sg_err duplicates_end(struct apply *a, struct duplicates *d)
         memcpy(value + FIXED_SIZE, d->of.p, d->of.n);
     }
     return rows_put(a->rows, key_span(&d->key), span_of(value, FIXED_SIZE + d->of.n));
+}
+
+enum sg_err duplicates_add_built(struct apply *a, const struct command_seal *seal)
+{
+    enum sg_err err = SG_OK;
+
+    for (size_t at = 0; err == SG_OK && at < seal->batches.n; at += SEAL_BATCH_SIZE) {
+        struct state_key key =
+            key_text(TABLE_BATCHES, span_of(seal->batches.p + at + BATCH_RANGE_SIZE, BATCH_PRINT_SIZE));
+        key.b[key.n] = BUILT;
+        be64_put(key.b + key.n + 1, seal->file);
+        key.n += 9;
+        err = store_mark(a->rows, key, SPAN_NONE);
+    }
+    return err;
 }

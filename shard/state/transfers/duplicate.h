@@ -1,7 +1,8 @@
 /* Finds NACHA batches that repeat a recent one, by the fingerprints in a SUBMIT. From LEVEL_STATUS on.
  *
  * Each batch has a row under its fingerprint and its file's id. The batch's first payment decides whether it is a
- * duplicate, and the row keeps that decision for the others, also if they come after a crash. */
+ * duplicate, and the row keeps that decision for the others, also if they come after a crash. A batch that this
+ * shard has built has a row too, under its fingerprint and its file's number. */
 #ifndef SHARD_STATE_TRANSFERS_DUPLICATE_H
 #define SHARD_STATE_TRANSFERS_DUPLICATE_H
 
@@ -28,5 +29,7 @@ MUST_USE enum sg_err duplicates_check(struct apply *a, const struct settings *s,
 MUST_USE enum sg_err duplicates_add(struct apply *a, struct duplicates *d, const struct transfer *t);
 /* Store the batch's row. Call it at the end of the command. */
 MUST_USE enum sg_err duplicates_end(struct apply *a, struct duplicates *d);
+/* Store a row for each batch of a newly built file. SG_IO. */
+MUST_USE enum sg_err duplicates_add_built(struct apply *a, const struct command_seal *seal);
 
 #endif

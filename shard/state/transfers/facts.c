@@ -4,6 +4,7 @@
 #include "shard/state/inbound/returns.h"
 #include "proto/level.h"
 #include "shard/state/holds/restored.h"
+#include "shard/state/rows/file_batches.h"
 
 #define DAY_MS 86400000
 
@@ -45,7 +46,7 @@ struct payment_facts facts_of_member(const struct fact_reader *r, const struct f
     return (struct payment_facts){
         .state = row->state,
         .file = file_facts_of(f),
-        .answer = row->answer,
+        .answer = row->answer != FILE_ANSWER_NONE ? row->answer : file_batch_answer(f, row->trace),
         .is_restored = transfer_restore_note(row) != RESTORE_NONE,
         .is_paid_elsewhere = row->is_paid_elsewhere,
         .has_noc = row->changed != 0,

@@ -150,7 +150,12 @@ static enum sg_err take_correction(struct rows *r, const struct transfer_row *ro
     if (row->changed != 0) {
         err = state_item(r, row->changed, a, &change);
         err = err == SG_OK ? noc_apply(r, &change, original, a) : err;
-    } else if (!is_by_status || row->returned == 0) { /* Otherwise the return code decides (actions.h). */
+    } else if (is_by_status && row->returned != 0) {
+        /* Only R11 needs no NOC. Apply cannot be left to refuse the others: a NOC may reach it first, and this payment
+         * would then be accepted without the NOC's data. */
+        err = state_item(r, row->returned, a, &change);
+        err = err == SG_OK && !span_is(change.item.reason, "R11") ? SG_NOTFOUND : err;
+    } else {
         err = SG_NOTFOUND;
     }
     if (err == SG_OK && is_by_status) {

@@ -66,7 +66,8 @@ struct retry_facts {
 struct payment_facts {
     enum transfer_state state;
     struct file_facts file;
-    enum file_answer answer; /* For this entry alone, as an operator recorded it. It outranks the file's. */
+    enum file_answer
+        answer; /* For this entry, as an operator recorded it, or for its batch. It outranks the file's. */
     bool is_former_file_accepted; /* It was requeued, and then the bank said that it has the earlier file. */
     bool is_stopped;              /* It is pending, and no file may take it now (recheck.h). */
     bool is_restored;             /* A restore has held it: the lost cluster may have sent it. */

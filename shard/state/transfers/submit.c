@@ -15,6 +15,7 @@
 #include "shard/ach/calendar/effective.h"
 #include "shard/state/transfers/unit.h"
 #include "shard/state/open/reports.h"
+#include "shard/state/holds/restored.h"
 
 /* What one SUBMIT has done so far. */
 struct state_submission {
@@ -29,6 +30,7 @@ struct state_submission {
     struct unit unit;            /* Of the transfer at hand; seq 0: none. */
     struct span duplicate_of;    /* Of the transfer at hand. */
     struct span original_stream; /* Of the payment that the transfer at hand answers or retries. */
+    bool repairs_restored;       /* That payment was sent before a restore. */
     struct span first_stale;     /* The id of the first that was accepted with a stale date, */
     uint64_t stale_count;        /* and how many were. */
     size_t place;                /* Of the transfer at hand. */
@@ -205,6 +207,9 @@ static struct span held_why(struct apply *a, const struct state_submission *s, c
 {
     if (FAULT_BUG("hold-forgotten")) {
         return SPAN_NONE;
+    }
+    if (s->repairs_restored) {
+        return span_str(RESTORE_REPAIR);
     }
     /* What takes a payment back has five banking days to be at the bank, and says nothing new. */
     for (size_t i = 0; !transfer_is_answer(t) && i < s->settings.shard.hold_count; i++) {
@@ -478,6 +483,9 @@ static enum sg_err accept_reversal(struct apply *a, struct state_submission *s, 
         return SG_OK;
     }
     uint64_t seq = a->counters.next_seq;
+    if (err == SG_OK && t->after_prenote.n == 0 && (t->corrects.n == 0 || original.returned != 0)) {
+        s->repairs_restored = file_predates_restore(&a->counters, original.file);
+    }
     err = err == SG_OK ? accept(a, s, t, result) : err;
     return err == SG_OK && result->outcome == OUTCOME_ACCEPTED ? reversal_store(a, t, &original, seq) : err;
 }
@@ -497,6 +505,12 @@ static enum sg_err accept_dishonor(struct apply *a, struct state_submission *s, 
         return SG_OK;
     }
     uint64_t seq = a->counters.next_seq;
+    if (err == SG_OK && a->counters.restored_file != 0 && item.item.seq != 0) {
+        struct transfer_row original;
+        err = store_get_transfer(a->rows, item.item.seq, a->arena, &original);
+        s->repairs_restored = err == SG_OK && file_predates_restore(&a->counters, original.file);
+        err = err == SG_NOTFOUND ? SG_OK : err;
+    }
     err = err == SG_OK ? accept(a, s, t, result) : err;
     return err == SG_OK && result->outcome == OUTCOME_ACCEPTED ? dishonor_store(a, &item, seq) : err;
 }
@@ -552,6 +566,7 @@ static enum sg_err submit_all(struct apply *a, struct state_submission *s)
     for (size_t i = 0; i < count; i++) {
         s->place = i;
         s->original_stream = SPAN_NONE;
+        s->repairs_restored = false;
         enum sg_err err = submit_one(a, s, &c->submit.transfers[i], known_of(a, s, i), &results[i]);
         if (err != SG_OK) {
             return err;

@@ -24,6 +24,7 @@ static void order_shard(struct node *n, const struct catalog_shard *s, const str
     order->settings_version = s->version;
     if (place->is_held) {
         catalog_model_compose(n->model, s, n->cluster, &order->settings);
+        catalog_inbound_sharers(n->model, &s->settings, &order->inbound_sharers);
     }
     lane_order(order);
 }
@@ -45,6 +46,7 @@ struct turn_told {
     struct aba shard;
     struct origin_turn origin;
     uint64_t place_version;
+    uint64_t sharers; /* A checksum of catalog_inbound_sharers(). */
     bool is_held, is_watched, takes_backup;
 };
 
@@ -59,19 +61,23 @@ static bool is_turn_told(const struct node *n, const struct turn_told *now, size
     return *at < count && told[*at].shard.n == now->shard.n && told[*at].origin.turn == now->origin.turn &&
            told[*at].origin.turns == now->origin.turns && told[*at].place_version == now->place_version &&
            told[*at].is_held == now->is_held && told[*at].is_watched == now->is_watched &&
-           told[*at].takes_backup == now->takes_backup;
+           told[*at].takes_backup == now->takes_backup && told[*at].sharers == now->sharers;
 }
 
 static void order_shards(struct node *n, uint64_t known)
 {
     size_t count = n->model->cluster.shards_count;
     struct bytes told = BYTES_NONE;
+    struct bytes sharers = BYTES_NONE;
     size_t at = 0;
     for (size_t i = 0; i < count; i++) {
         const struct catalog_shard *s = &n->model->shards[i];
         struct catalog_place place;
         catalog_place(n->model, s, n->self->id, &place);
+        bytes_clear(&sharers);
+        catalog_inbound_sharers(n->model, &s->settings, &sharers);
         struct turn_told now = {.shard = s->settings.routing_number,
+                                .sharers = checksum_of(span_bytes(&sharers), SPAN_NONE, SPAN_NONE),
                                 .origin = s->origin,
                                 .place_version = place.version,
                                 .is_held = place.is_held,
@@ -82,6 +88,7 @@ static void order_shards(struct node *n, uint64_t known)
         }
         bytes_append(&told, &now, sizeof now);
     }
+    bytes_release(&sharers);
     bytes_release(&n->turns_told);
     n->turns_told = told;
 }

@@ -113,12 +113,14 @@ static void order_run(struct task *t)
     s->settings_version = order->settings_version;
     s->origin_turn = order->origin_turn;
     s->origin_turns = order->origin_turns;
+    bytes_set(&s->inbound_sharers, span_bytes(&order->inbound_sharers));
     lane_slot_placed(s, order);
     if (s->shard != NULL) {
         shard_settings_changed(s->shard);
     }
 out:
     bytes_release(&order->settings);
+    bytes_release(&order->inbound_sharers);
     mem_free(order);
 }
 

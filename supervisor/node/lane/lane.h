@@ -222,6 +222,7 @@ struct shard_order {
     struct bytes settings;
     uint64_t settings_version;
     uint32_t origin_turn, origin_turns; /* See shard_options.origin_turn. */
+    struct bytes inbound_sharers;       /* See shard_options.inbound_sharers. */
 };
 /* From the loop of lane 0; takes the order and its settings over. */
 void lane_order(struct shard_order *order);
@@ -238,6 +239,7 @@ struct lane_slot {
     struct bytes settings; /* By the catalog; empty: not known yet. */
     uint64_t settings_version;
     uint32_t origin_turn, origin_turns;
+    struct bytes inbound_sharers;
     uint64_t preferred, preferred_else;   /* Node ids; 0: none. */
     uint64_t pinned;                      /* The same; it goes before. */
     struct lane_pause returned;           /* To where it is wanted, */

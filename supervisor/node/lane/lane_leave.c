@@ -109,6 +109,7 @@ void lane_release(struct lane *l)
             shard_free(l->slots[i]->shard);
         }
         bytes_release(&l->slots[i]->settings);
+        bytes_release(&l->slots[i]->inbound_sharers);
         mem_free(l->slots[i]->loading);
         mem_free(l->slots[i]->times);
         mem_free(l->slots[i]);

@@ -46,6 +46,12 @@ static uint32_t shard_origin_turn(void *impl, uint32_t *turns)
     return s->origin_turn;
 }
 
+static struct span shard_inbound_sharers(void *impl)
+{
+    const struct lane_slot *s = impl;
+    return span_bytes(&s->inbound_sharers);
+}
+
 static uint32_t shard_level_now(void *impl, struct span *program)
 {
     const struct lane_slot *s = impl;
@@ -116,6 +122,7 @@ static void slot_begin(struct lane_slot *s, struct group_stored *stored)
         .zone = shard_zone,
         .settings = shard_settings_now,
         .origin_turn = shard_origin_turn,
+        .inbound_sharers = shard_inbound_sharers,
         .participant = shard_participant,
         .level = shard_level_now,
         .clock = shard_clock,

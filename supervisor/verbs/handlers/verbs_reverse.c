@@ -11,7 +11,7 @@
 #include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/verbs.h"
-#include "shard/ach/import/intake.h"
+#include "shard/state/transfers/filter.h"
 #include "shard/state/rows/counters.h"
 
 /* Lies in the call's arena, as what it points to. */
@@ -70,14 +70,10 @@ static enum sg_err is_taken_back(struct rows *rows, const struct transfer_row *r
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
-static bool is_selected(const struct request *request, const struct transfer *t)
+static struct payment_filter filter_of(const struct request *request)
 {
-    struct span originator = request_arg(request, "originator");
-    struct span wanted = request_arg(request, "submitted_file");
-    struct span file = SPAN_NONE;
-    uint64_t place = 0;
-    return (originator.n == 0 || span_eq(originator, t->originator)) &&
-           (wanted.n == 0 || (ach_intake_split(t->id, &file, &place) && span_eq(file, wanted)));
+    return (struct payment_filter){request_arg(request, "originator"),
+                                   request_arg(request, "submitted_file")};
 }
 
 static struct span reason_metadata(struct call *c)
@@ -109,7 +105,7 @@ static enum sg_err reversal_of(struct file_reversal *r, uint64_t seq, struct tra
     if (err != SG_OK) {
         return err;
     }
-    if (!is_selected(&r->call->request, &t)) {
+    if (!filter_selects(filter_of(&r->call->request), &t)) {
         return SG_OK;
     }
     r->originals[r->next_count] = t;
@@ -148,6 +144,14 @@ static void take(struct work *w)
     }
     r->file = view_file_number(&r->v.view, request_arg(&r->call->request, "file"));
     enum sg_err err = r->file != 0 ? state_file(&r->v.rows, r->file, a, &file) : r->v.view.err;
+    const char *why = NULL;
+    if (err == SG_OK && r->place == 0) {
+        err = filter_check(&r->v.rows, filter_of(&r->call->request), a, &why);
+    }
+    if (why != NULL) {
+        r->v.view.err = err = SG_NOTFOUND;
+        (void)snprintf(r->v.view.why, sizeof r->v.view.why, "%s", why);
+    }
     if (err == SG_OK) {
         r->members_count = file.seal.totals.entries;
         err = state_file_members_from(&r->v.rows, r->file, r->place, a, &members, &members_count);

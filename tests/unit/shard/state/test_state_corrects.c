@@ -11,6 +11,7 @@
 #include "shard/state/transfers/reversal.h"
 #include "tests/support/ach_sample.h"
 #include "tests/support/returned_world.h"
+#include "proto/level.h"
 
 /* As its leader makes it, and each replica judges it: accepted, or why not. */
 static const char *correct(struct returned_world *w, const char *id, int64_t amount, struct transfer *t)
@@ -85,8 +86,31 @@ static void changes_are_used(void **state)
     }
 }
 
+/* The leader must refuse it. If it left that to apply, a NOC could arrive in between, and the old account would be paid. */
+static void a_return_alone_is_refused_by_the_leader(void **state)
+{
+    (void)state;
+    struct returned_world w;
+    struct rows rows;
+    struct rejection rejection;
+    struct command raise = {.kind = COMMAND_LEVEL, .level_change = {.to = LEVEL_STATUS}};
+    struct transfer t = {.id = span_str("n"), .effective_date = DAY_NONE, .corrects = span_str("t1")};
+    returned_open(&w);
+    raise.level_change.program = span_str(level_program(LEVEL_STATUS));
+    assert_int_equal(returned_apply(&w, &raise).err, SG_OK);
+    w.rig.level = LEVEL_STATUS;
+    returned_answer(&w, &(struct sent_back){.code = "R03"}, 1, RETURNED_SETTLED, BANK_SLIP_NONE);
+    rejection_init(&rejection);
+    state_rig_read(&w.rig, &rows);
+    assert_int_equal(reversal_fill(&rows, &t, &w.arena, &rejection), SG_INVALID);
+    state_rig_read_end(&rows);
+    assert_true(rejection_has(&rejection, FIELD_CORRECTS));
+    returned_close(&w);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(changes_are_used)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(changes_are_used),
+                                       cmocka_unit_test(a_return_alone_is_refused_by_the_leader)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

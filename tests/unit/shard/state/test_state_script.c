@@ -198,6 +198,7 @@ int main(void)
         SCRIPT("holds_for_a_time"),
         SCRIPT("status_reversal"),
         SCRIPT("status_requeue"),
+        SCRIPT("status_restored"),
         SCRIPT("status_streams"),
         SCRIPT("status_waiting"),
     };

@@ -96,36 +96,38 @@ static void every_status_against_every_action(void **state)
         const char *allowed;
         struct payment_facts facts;
     } rows[] = {
-        {PAYMENT_SCHEDULED, "----y----------", {.state = TRANSFER_PENDING}},
-        {PAYMENT_HELD, "----y--------yy", {.state = TRANSFER_HELD}},
-        {PAYMENT_SENDING, "----y-------y--", {.state = TRANSFER_SEALED, .file.state = FILE_STAGED}},
-        {PAYMENT_CANCELLED, "----y--------yy", {.state = TRANSFER_CANCELLED}},
+        {PAYMENT_SCHEDULED, "y-y----y---------", {.state = TRANSFER_PENDING}},
+        {PAYMENT_HELD, "yyy----y-------yy", {.state = TRANSFER_HELD}},
+        {PAYMENT_SENDING, "-------y------y--", {.state = TRANSFER_SEALED, .file.state = FILE_STAGED}},
+        {PAYMENT_CANCELLED, "-------y-------yy", {.state = TRANSFER_CANCELLED}},
         {PAYMENT_SENDING,
-         "----y-------yy-",
+         "-------y------yy-",
          {.state = TRANSFER_SEALED, .file.state = FILE_SEALED, .file.is_taken = true}},
-        {PAYMENT_UNKNOWN, "----y--y-----yy", {.state = TRANSFER_HELD, .is_restored = true}},
-        {PAYMENT_PAID_ELSEWHERE, "----y----------", {.state = TRANSFER_CANCELLED, .is_paid_elsewhere = true}},
-        {PAYMENT_REJECTED, "----yy-yyy-y---", {UPLOADED, .file.answer = FILE_ANSWER_REJECTED}},
-        {PAYMENT_UNKNOWN, "----y-y-yy---y-", {UPLOADED, .file.answer = FILE_ANSWER_PARTLY}},
+        {PAYMENT_UNKNOWN, "yyy----y--y----yy", {.state = TRANSFER_HELD, .is_restored = true}},
+        {PAYMENT_PAID_ELSEWHERE,
+         "-------y---------",
+         {.state = TRANSFER_CANCELLED, .is_paid_elsewhere = true}},
+        {PAYMENT_REJECTED, "--y----yy-yyy----", {UPLOADED, .file.answer = FILE_ANSWER_REJECTED}},
+        {PAYMENT_UNKNOWN, "-------y-y-yy--y-", {UPLOADED, .file.answer = FILE_ANSWER_PARTLY}},
         {PAYMENT_UNKNOWN,
-         "----y--y-----y-",
+         "-------y--y----y-",
          {.state = TRANSFER_SEALED, .file.state = FILE_HOLD, .file.was_attempted = true}},
-        {PAYMENT_PENDED, "----y---yy-----", {UPLOADED, .file.answer = FILE_ANSWER_PENDED}},
-        {PAYMENT_SENT, "yy--y-yyyyy----", {UPLOADED}},
+        {PAYMENT_PENDED, "-------y---yy----", {UPLOADED, .file.answer = FILE_ANSWER_PENDED}},
+        {PAYMENT_SENT, "---yy--y-yyyyy---", {UPLOADED}},
         {PAYMENT_SENT,
-         "y-y-y---y-y----",
+         "---y-y-y---y-y---",
          {UPLOADED, .has_noc = true, .file.is_forwarded = true, .fetches_returns = true}},
-        {PAYMENT_SETTLED, "yy--y-yyyyy----", {UPLOADED, .today = {DATED}}},
-        {PAYMENT_RETURNED, "-yyyy---y------", {UPLOADED, .is_returned = true, .has_noc = true}},
+        {PAYMENT_SETTLED, "---yy--y-yyyyy---", {UPLOADED, .today = {DATED}}},
+        {PAYMENT_RETURNED, "----yyyy---y-----", {UPLOADED, .is_returned = true, .has_noc = true}},
         {PAYMENT_DISPUTED,
-         "----y----------",
+         "-------y---------",
          {UPLOADED, .is_returned = true, .has_noc = true, .dishonor = PAYMENT_SENT}},
-        {PAYMENT_REVERSED, "--y-y----------", {UPLOADED, .has_noc = true, .reversal = PAYMENT_SENT}},
+        {PAYMENT_REVERSED, "-----y-y---------", {UPLOADED, .has_noc = true, .reversal = PAYMENT_SENT}},
     };
     unsigned walked = 1u << PAYMENT_NONE;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char found[ACTIONS + 1] = "";
-        for (enum payment_action action = ACTION_REVERSE; action < ACTIONS; action++) {
+        for (enum payment_action action = ACTION_HOLD; action < ACTIONS; action++) {
             found[action] = allows(action, rows[i].facts) ? 'y' : '-';
         }
         assert_int_equal(payment_status(&rows[i].facts), rows[i].status);
