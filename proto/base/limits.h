@@ -320,7 +320,7 @@
 #define SUBMIT_QUEUE_MAX_BYTES (16u << 20) /* Waiting for one shard's next entry. */
 #define SUBMIT_BATCH_TRANSFERS_MAX 500     /* In one log entry: each replica applies it in one go. */
 #define SUBMIT_BATCH_SIZE_BYTES (256u << 10)
-#define SUBMIT_LOOKUPS_MAX 24   /* Of payments that transfers are about, or may be themselves, in one turn. */
+#define SUBMIT_LOOKUPS_MAX 20   /* Of payments that transfers are about, or may be themselves, in one turn. */
 #define NOC_PROBES_PER_LOOKUP 4 /* So many searches for a receiver's NOCs count as one of those. */
 #define SUBMIT_ENTRIES_MAX 4    /* Of one shard under way at once. */
 #define TWINS_MAX 65536         /* Transfers of a day that one shard's leader knows again. */

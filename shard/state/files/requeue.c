@@ -13,6 +13,7 @@
 #include "shard/state/transfers/waiting.h"
 #include "shard/state/rows/file_money.h"
 #include "shard/state/holds/restored.h"
+#include "shard/state/transfers/unit.h"
 
 /* --- May they go? ---------------------------------------------------------------------------------------- */
 
@@ -221,17 +222,20 @@ static enum sg_err put_back(struct apply *a, const struct requeuer *q, struct fi
     file_note_entry(f, &row, &t, FILE_ANSWER_NONE);
     transfer_move(&row, TRANSFER_PENDING);
     counters_move(&a->counters, TRANSFER_SEALED, TRANSFER_PENDING, t.side, t.amount);
-    waiting_add(a, row.stream, t.side, t.amount);
+    if (is_held_for_restore(a, f)) {
+        row.held_index = a->index;
+        row.held_why = span_str(RESTORE_REPAIR);
+        transfer_move(&row, TRANSFER_HELD);
+        counters_move(&a->counters, TRANSFER_PENDING, TRANSFER_HELD, t.side, t.amount);
+        err = err == SG_OK ? unit_move(a, &row, TRANSFER_PENDING, TRANSFER_HELD) : err;
+    } else {
+        waiting_add(a, row.stream, t.side, t.amount);
+    }
     money_count(&f->requeued, t.side, t.amount);
     money_count(&a->result.money, t.side, t.amount);
     rates_sent(a, rates, &t);
     err = err == SG_OK ? store_put_transfer(a->rows, &row, &a->scratch) : err;
-    err = err == SG_OK ? store_mark(a->rows, key_number(TABLE_PENDING, seq), SPAN_NONE) : err;
-    if (err != SG_OK || !is_held_for_restore(a, f)) {
-        return err;
-    }
-    err = store_must(a->rows, &key, store_get_transfer(a->rows, seq, scratch, &row));
-    return err == SG_OK ? apply_keep(a, &row, span_str(RESTORE_REPAIR)) : err;
+    return err == SG_OK ? store_mark(a->rows, key_number(key_table_of(row.state), seq), SPAN_NONE) : err;
 }
 
 static enum sg_err put_back_all(struct apply *a, const struct requeuer *q, struct file_row *f,
