@@ -235,6 +235,8 @@ Done:
     text: text A remark, or empty.
     payments?: Money The payments that it moves or decides.
     dry_run?: bool True if nothing was changed.
+    verb?: text After an approval, the verb that was proposed.
+    next_step?: text After an approval, what remains to be done. Absent if the change is complete.
 OpenItem:
   doc: Money that has not moved as its sender expects, and needs an operator.
   with: [Money]
@@ -1327,6 +1329,8 @@ Plan:
     proposal?: text The id of the proposal that a second person must approve.
     role?: Role The role needed to apply it. Only in a check.
     four_eyes?: bool Whether applying it needs a second person. Only in a check.
+    verb?: text After an approval, the verb that was proposed.
+    next_step?: text After an approval, what remains to be done. Absent if the change is complete.
 ConfigVersion:
   doc: A version of the configuration.
   keys:

@@ -13,7 +13,7 @@ int main(void)
     static const char *const levels[] = {
         [LOG_DEBUG] = "debug", [LOG_INFO] = "info", [LOG_WARN] = "warn", [LOG_ERROR] = "error"};
 
-    (void)printf("# Log events\n\n[Operations](../operations.md#log-lines) describes the format of a "
+    (void)printf("# Log events\n\n[Operations](../operations.md#logs) describes the format of a "
                  "line.\n\n| event | level | meaning |\n|---|---|---|\n");
     for (size_t i = 0; i < LOG_EVENTS; i++) {
         (void)printf("| `%s` | %s | %s |\n", log_events[i].name, levels[log_events[i].level],

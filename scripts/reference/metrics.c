@@ -24,7 +24,8 @@ int main(void)
 {
     printf(
         "# Metrics\n\n"
-        "What `GET /metrics` returns. [HTTP](../http.md#figures-for-prometheus) explains how to scrape "
+        "What `GET /metrics` returns. [Operations](../operations.md#metrics-and-alerts) explains how to "
+        "scrape "
         "it.\n\n"
         "## Per shard\n\n"
         "Only a shard's leader reports these, so sums over all nodes are correct. `metrics.per_shard` in "

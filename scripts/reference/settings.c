@@ -187,7 +187,7 @@ int main(void)
            "texts may be written\n"
            "as a single text. A key that needs format version 2 can be changed from its default only once "
            "the cluster has\n"
-           "[reached that version](../upgrade.md), which messages and JSON call its `level`.\n\n"
+           "[reached that version](../upgrade.md), which JSON calls its `level`.\n\n"
            "## Cluster file\n\nApplied with `shardgate apply -f FILE`.\n\n");
     print_table(cluster_settings_keys, NULL);
     printf("\n## Node file\n\nRead by `shardgated --config FILE` at startup.\n\n");

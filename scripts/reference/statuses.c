@@ -22,7 +22,7 @@ int main(void)
 {
     (void)printf(
         "# Payment statuses\n\nA payment's `status` says whether its money has moved. [Returns and repairs]"
-        "(../returns.md#a-payments-status) explains how to use it.\n\n"
+        "(../returns.md#payment-status) explains how to use it.\n\n"
         "| Status | Meaning | Has the money moved? |\n|---|---|---|\n");
 #define PRINT_STATUS(id, name, moved, meaning) (void)printf("| `%s` | %s | %s |\n", name, meaning, moved);
     PAYMENT_STATUS_TABLE(PRINT_STATUS)

@@ -85,14 +85,15 @@ int main(void)
     (void)printf(
         "\n`--shard` supplies a missing `routing_number`, and the `Idempotency-Key` header supplies the `id` "
         "of a single "
-        "payment.\nSee [dates](../ach.md#dates) for `effective_date` and `same_day`, and "
+        "payment.\nSee [dates](../ach-files.md#effective-dates) for `effective_date` and `same_day`, and "
         "[upgrades](../upgrade.md) for "
         "format versions.\n\n"
         "## Payments that name an original\n\n"
-        "A [reversal](../ach.md#reversals) (`reverses`), a [retry](../ach.md#debits-that-came-back-unpaid) "
+        "A [reversal](../returns.md#reverse-a-payment) (`reverses`), a [retry](../returns.md#retry-a-debit) "
         "(`retries`), a "
-        "[correction](../returns.md#the-next-payment-as-the-bank-wants-it)\n(`corrects`) and a payment "
-        "[after a prenote](../ach.md#dates) (`after_prenote`) need only `id` and `routing_number` in "
+        "[correction](../returns.md#correct-a-payment)\n(`corrects`) and a payment "
+        "[after a prenote](../ach-files.md#prenotes) (`after_prenote`) need only `id` and `routing_number` "
+        "in "
         "addition.\n"
         "A payment after a prenote also needs `amount`, and so does a correction of a payment that was not "
         "returned.\n\n"
@@ -106,7 +107,8 @@ int main(void)
         "spelling of a number do not count. "
         "`null` is stored like any other value.\nPut a number in quotes if every digit matters: `0.10` comes "
         "back as `0.1`, and an integer of more than 18 digits may be rejected.\n\n"
-        "## Encrypted fields\n\nWith a [storage key](../security.md), these fields are encrypted on disk: ");
+        "## Encrypted fields\n\nWith a [storage key](../security.md#encryption-at-rest), these fields are "
+        "encrypted on disk: ");
     print_names(FIELD_ENCRYPTED, ".\n");
     return 0;
 }
