@@ -118,25 +118,26 @@ void request_encode(const struct request *r, struct bytes *out)
 static const char *request_fault(const struct wire_why *why)
 {
     if (why->fault == WIRE_FAULT_UNREADABLE) {
-        return "the request is not readable";
+        return "the request is malformed";
     }
     if (why->fault == WIRE_FAULT_VERSION) {
-        return "the request has a version that this node does not speak";
+        return "the request uses a protocol version that this node does not support";
     }
     if (why->fault == WIRE_FAULT_UNKNOWN && !why->is_inside) {
-        return "the request has a field that this node does not know";
+        return "the request has a field that this node does not support";
     }
     switch (why->number) {
     case 2:
-        return "the request is of a kind that this node does not know";
+        return "this node does not support this kind of request";
     case 3:
         return "the routing number of the request has more than nine digits";
     case FIELD_ARGUMENTS:
-        return why->is_inside ? "an argument of the request has no name or an impossible one"
+        return why->is_inside ? "an argument of the request has a missing or invalid name"
                               : "the request has too many arguments";
     default:
-        return why->is_inside ? "a transfer of the request has a field or value that this node does not know"
-                              : "the request has too many transfers; send it in parts";
+        return why->is_inside
+                   ? "a payment in the request has a field or value that this node does not support"
+                   : "the request has too many payments; split it into smaller requests";
     }
 }
 
@@ -144,7 +145,7 @@ enum sg_err request_decode(struct span data, struct arena *a, struct request *ou
 {
     struct wire_why fault;
     if (data.n > REQUEST_SIZE_MAX_BYTES) {
-        *why = "the request is over the size limit; send it in parts";
+        *why = "the request exceeds the size limit; split it into smaller requests";
         return SG_TOOBIG;
     }
     if (wire_decode(&request_message, data, WIRE_KNOWN, a, out, &fault) != SG_OK) {
@@ -159,7 +160,7 @@ enum sg_err request_decode(struct span data, struct arena *a, struct request *ou
         return SG_INVALID;
     }
     if (out->transfers_count + out->dry_run_count > 0 && out->kind != REQUEST_SUBMIT) {
-        *why = "the request carries transfers but does not submit them";
+        *why = "the request contains payments but is not a submission";
         return SG_INVALID;
     }
     return SG_OK;

@@ -8,7 +8,7 @@
  * In both texts # is the item's file and @ its routing number. */
 #define OPEN_KIND_TABLE(X)                                                                              \
     X(REJECTED, "rejected", "in file # rejected by the bank", "files requeue # --shard @")              \
-    X(PARTLY_REJECTED, "partly_rejected", "in file #, of which the bank rejected a part",               \
+    X(PARTLY_REJECTED, "partly_rejected", "in file #, which the bank partly rejected",                  \
       "files show # --shard @")                                                                         \
     X(PENDED, "pended", "in file #, which the bank has pended",                                         \
       "files answer # --shard @ --as accepted|rejected --reason TEXT")                                  \
@@ -16,7 +16,7 @@
       "files show # --shard @")                                                                         \
     X(NEVER_UPLOADED, "never_uploaded", "in file #, whose stream was changed to upload: never",         \
       "files take # --shard @ --out FILE --reason TEXT")                                                \
-    X(TAKEN, "taken", "in file #, taken for delivery by hand",                                          \
+    X(TAKEN, "taken", "in file #, taken for manual delivery",                                           \
       "files resolve # --shard @ --as uploaded --reason TEXT")                                          \
     X(NOT_WITHDRAWN, "not_withdrawn", "in file # no longer allowed, and too late to withdraw",          \
       "files show # --shard @ --members")                                                               \
@@ -26,7 +26,7 @@
     X(LATE, "late", "due to settle later than the submitter was told", "windows next @")                \
     X(DUPLICATE, "duplicate", "held as duplicates of an earlier file",                                  \
       "transfers list @ --state held -o wide")                                                          \
-    X(SCREENING_DOWN, "screening_down", "waiting for a screening service that fails",                   \
+    X(SCREENING_DOWN, "screening_down", "waiting for a failing screening service",                      \
       "transfers list @ --state held")                                                                  \
     X(UNSCREENED, "unscreened", "decided without an answer from the screening service",                 \
       "events @ --kind transfer")                                                                       \

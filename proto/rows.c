@@ -777,6 +777,27 @@ const char *item_fault_text(enum item_fault f)
     return (unsigned)f < ITEM_FAULTS ? faults[f].text : "";
 }
 
+const char *item_fault_plain_text(enum item_fault f)
+{
+    static const char *const texts[ITEM_FAULTS] = {
+        [ITEM_FAULT_NONE] = "",
+        [ITEM_FAULT_UNREADABLE] = "the entry cannot be read",
+        [ITEM_FAULT_UNKNOWN] = "no payment of this routing number has that trace number",
+        [ITEM_FAULT_AMOUNT] = "the amount or the side (credit or debit) differs from the payment",
+        [ITEM_FAULT_RECEIVER] = "the account or the RDFI differs from the payment",
+        [ITEM_FAULT_AGAIN] = "the payment was already returned",
+        [ITEM_FAULT_LATE] = "the return arrived after Nacha's deadline",
+        [ITEM_FAULT_NOT_SENT] = "the payment is not recorded as sent to the bank",
+        [ITEM_FAULT_REVERSED] = "the payment was also reversed",
+        [ITEM_FAULT_PERSON] = "the entry needs an operator to review it and respond",
+        [ITEM_FAULT_OFFSET] =
+            "the entry is about the offset entry of a balanced batch; a return means that funding failed",
+        [ITEM_FAULT_REQUEUED] =
+            "the bank rejected the payment's file, and the payment was requeued into another file",
+    };
+    return (unsigned)f < ITEM_FAULTS ? texts[f] : "";
+}
+
 bool transfer_state_is_told(struct span text)
 {
     return span_is(text, "returned") || span_is(text, "prenote_failed") || span_is(text, "changed") ||
@@ -878,8 +899,8 @@ bool file_is_acknowledged(const struct file_row *f)
 const char *file_evidence(const struct file_row *f)
 {
     return f->staged_attempt != 0
-               ? "its staged copy was moved to its name: the copy is gone, its witness stayed"
-               : "a person's word";
+               ? "the staged copy was renamed to its final name (it is gone, and its witness file remains)"
+               : "confirmed by an operator";
 }
 
 int64_t file_confirm_by_ms(const struct file_row *f)

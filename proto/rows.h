@@ -368,8 +368,10 @@ enum item_fault {
 /* "" "unreadable" "unknown_trace" "other_amount" "other_receiver" "returned_before" "too_late" "not_sent" "reversed"
  * "for_a_person" "requeued" "offset" */
 const char *item_fault_name(enum item_fault f);
-/* A sentence. */
+/* Return the sentence that events store. It is part of the replicated rows, so it must not change. */
 const char *item_fault_text(enum item_fault f);
+/* Return the sentence to show to an operator. */
+const char *item_fault_plain_text(enum item_fault f);
 
 /* What came back about a payment, or should have. */
 struct item_row {

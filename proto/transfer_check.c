@@ -49,7 +49,7 @@ static const char *text_fault(struct span s, size_t size_max, bool is_required, 
         return is_required ? "is missing" : NULL;
     }
     if (s.n > size_max) {
-        (void)snprintf(buffer, FAULT_SIZE, "has %zu characters; at most %zu fit", s.n, size_max);
+        (void)snprintf(buffer, FAULT_SIZE, "has %zu characters; the limit is %zu", s.n, size_max);
         return buffer;
     }
     if (!span_is_printable(s)) {
@@ -108,16 +108,19 @@ static bool check_sec(const struct transfer *t, struct why *w)
     }
     if (t->cipher.n == 0 && t->records.n != (sec_is_passed(t->sec) ? PASSED_RECORDS_SIZE : 0)) {
         return rejection_add(w->r, FIELD_SEC,
-                             "sec is missing or not one of " SECS_TEXT "; others come in NACHA files alone");
+                             "sec is missing or not one of " SECS_TEXT
+                             "; other SEC codes are accepted only in NACHA files");
     }
     if ((t->dishonors != 0) != (t->sec == SEC_DISHONOR)) {
-        return rejection_add(w->r, FIELD_SEC,
-                             "sec: a return is sent back by 'shardgate returns dishonor' alone");
+        return rejection_add(
+            w->r, FIELD_SEC,
+            "sec: a dishonored return can be created only with 'shardgate returns dishonor'");
     }
     return w->rules->level <= w->level ||
-           rejection_add(w->r, FIELD_SEC,
-                         "sec %s is of a later level than the cluster's ('shardgate upgrade status')",
-                         sec_name(t->sec));
+           rejection_add(
+               w->r, FIELD_SEC,
+               "sec %s needs a newer format version than the cluster's (see 'shardgate upgrade status')",
+               sec_name(t->sec));
 }
 
 /* Each payment is compared with a dozen names on each replica, and nearly all begin with another letter. */
@@ -163,22 +166,21 @@ static bool check_reserved_description(const struct transfer *t, struct why *w)
     }
     if (t->retries.n > 0 && !text_is(s, RETRY, &same_case)) {
         return rejection_add(w->r, FIELD_ENTRY_DESCRIPTION,
-                             "entry_description: that of a transfer with retries is " RETRY);
+                             "entry_description: a payment with retries must use " RETRY);
     }
     const char *only = w->rules->description;
     if (only != NULL && !is_reversal(t, w) && !text_is(s, only, &same_case)) {
-        return rejection_add(w->r, FIELD_ENTRY_DESCRIPTION, "entry_description: that of %s is %s",
+        return rejection_add(w->r, FIELD_ENTRY_DESCRIPTION, "entry_description: %s entries must use %s",
                              sec_name(t->sec), only);
     }
     if (t->dishonors != 0 || text_is(s, "REVERSAL", &same_case) == is_reversal(t, w)) {
         return true;
     }
-    return is_reversal(t, w)
-               ? rejection_add(w->r, FIELD_ENTRY_DESCRIPTION,
-                               "entry_description: that of a transfer with reverses is REVERSAL")
-               : rejection_add(w->r, FIELD_ENTRY_DESCRIPTION,
-                               "entry_description REVERSAL is for reversals: name the payment that is "
-                               "taken back in reverses");
+    return is_reversal(t, w) ? rejection_add(w->r, FIELD_ENTRY_DESCRIPTION,
+                                             "entry_description: a payment with reverses must use REVERSAL")
+                             : rejection_add(w->r, FIELD_ENTRY_DESCRIPTION,
+                                             "entry_description REVERSAL is only for reversals; set reverses "
+                                             "to the ID of the payment to reverse");
 }
 
 static bool check_entry_description(const struct transfer *t, struct why *w)
@@ -199,7 +201,7 @@ static bool check_side(const struct transfer *t, struct why *w)
         return rejection_add(w->r, FIELD_SIDE, "side is missing or not one of credit, debit");
     }
     if (w->rules->is_debit && t->side == SIDE_CREDIT && !is_reversal(t, w)) {
-        return rejection_add(w->r, FIELD_SIDE, "side credit: %s is for debits only", sec_name(t->sec));
+        return rejection_add(w->r, FIELD_SIDE, "side credit: %s allows only debits", sec_name(t->sec));
     }
     return true;
 }
@@ -212,7 +214,7 @@ static bool check_account_type(const struct transfer *t, struct why *w)
     }
     if (t->account_type == ACCOUNT_LOAN && t->side == SIDE_DEBIT && !is_reversal(t, w) && t->dishonors == 0) {
         return rejection_add(w->r, FIELD_ACCOUNT_TYPE,
-                             "account_type loan: a loan account is debited only by a reversal");
+                             "account_type loan: only a reversal can debit a loan account");
     }
     return true;
 }
@@ -226,7 +228,7 @@ static bool check_rdfi(const struct transfer *t, struct why *w)
 static bool check_cipher(const struct transfer *t, struct why *w)
 {
     return t->cipher.n == 0 || w->level >= LEVEL_CIPHER ||
-           rejection_add(w->r, FIELD_CIPHER, "cipher is of a later level");
+           rejection_add(w->r, FIELD_CIPHER, "cipher needs a newer format version than the cluster's");
 }
 
 /* The rules say to drop what does not fit; that would pay somebody else. */
@@ -249,7 +251,7 @@ static bool check_account(const struct transfer *t, struct why *w)
     }
     return n <= ACCOUNT_SIZE_MAX ||
            rejection_add(w->r, FIELD_ACCOUNT,
-                         "account has %zu characters, blanks not counted; at most %d fit", n,
+                         "account has %zu characters, not counting spaces; the limit is %d", n,
                          ACCOUNT_SIZE_MAX);
 }
 
@@ -257,34 +259,39 @@ static bool check_account(const struct transfer *t, struct why *w)
 static bool check_amount(const struct transfer *t, struct why *w)
 {
     long long n = t->amount.n;
+    char dollars[DOLLARS_TEXT_SIZE];
     if (t->prenote) {
-        return n == 0 || rejection_add(w->r, FIELD_AMOUNT, "amount %lld: a prenote has the amount 0", n);
+        return n == 0 ||
+               rejection_add(w->r, FIELD_AMOUNT, "amount %lld: a prenote must have an amount of 0", n);
     }
     if (n == 0 && (rejection_has(w->r, FIELD_PRENOTE) || rejection_has(w->r, FIELD_ADDENDA))) {
         return true; /* Whether it may be 0 depends on them. */
     }
     if (n == 0 && w->level < LEVEL_ZERO_DOLLAR) {
-        return rejection_add(w->r, FIELD_AMOUNT, "amount is 0 or missing; only a prenote has the amount 0");
+        return rejection_add(w->r, FIELD_AMOUNT,
+                             "amount is 0 or missing; only a prenote can have an amount of 0");
     }
     if (n == 0) {
         return (w->rules->is_business && transfer_is_zero_dollar(t)) ||
-               rejection_add(
-                   w->r, FIELD_AMOUNT,
-                   "amount is 0 or missing; only a prenote has the amount 0, and a CCD or CTX entry that "
-                   "brings addenda and no money");
+               rejection_add(w->r, FIELD_AMOUNT,
+                             "amount is 0 or missing; only a prenote, or a CCD or CTX entry with addenda, "
+                             "can have an amount of 0");
     }
     if (n < 0) {
-        return rejection_add(w->r, FIELD_AMOUNT,
-                             "amount %lld is negative; side says which way the money goes", n);
+        return rejection_add(
+            w->r, FIELD_AMOUNT,
+            "amount %lld is negative; use a positive amount, and set side to credit or debit", n);
     }
     if (n > AMOUNT_MAX_CENTS) {
-        return rejection_add(w->r, FIELD_AMOUNT,
-                             "amount %lld has more than ten digits; at most %lld cents fit one entry", n,
-                             AMOUNT_MAX_CENTS);
+        return rejection_add(
+            w->r, FIELD_AMOUNT,
+            "amount %lld has more than ten digits; the limit for one entry is %lld cents (%s)", n,
+            AMOUNT_MAX_CENTS, dollars_text((struct cents){AMOUNT_MAX_CENTS}, dollars));
     }
     return n <= w->rules->max_cents ||
-           rejection_add(w->r, FIELD_AMOUNT, "amount %lld is more than %s takes: at most %lld cents", n,
-                         sec_name(t->sec), (long long)w->rules->max_cents);
+           rejection_add(w->r, FIELD_AMOUNT, "amount %lld exceeds the %s limit of %lld cents (%s)", n,
+                         sec_name(t->sec), (long long)w->rules->max_cents,
+                         dollars_text((struct cents){w->rules->max_cents}, dollars));
 }
 
 /* R26. */
@@ -306,7 +313,7 @@ static bool check_individual_id(const struct transfer *t, struct why *w)
 {
     if (t->individual_id.n > 0 && w->rules->check_serial_size > 0) {
         return rejection_add(w->r, FIELD_INDIVIDUAL_ID,
-                             "individual_id is not possible with %s: check_serial stands in its place",
+                             "individual_id is not allowed with %s, which uses that field for check_serial",
                              sec_name(t->sec));
     }
     return check_text(FIELD_INDIVIDUAL_ID, t->individual_id, INDIVIDUAL_ID_SIZE_MAX, w);
@@ -321,7 +328,7 @@ static bool check_check_serial(const struct transfer *t, struct why *w)
     if (size_max == 0) {
         return t->check_serial.n == 0 ||
                rejection_add(w->r, FIELD_CHECK_SERIAL,
-                             "check_serial is for converted checks (ARC, BOC, POP, RCK), not for %s",
+                             "check_serial is only for converted checks (ARC, BOC, POP, RCK), not for %s",
                              sec_name(t->sec));
     }
     if (t->cipher.n > 0) {
@@ -340,7 +347,8 @@ static bool check_terminal_city(const struct transfer *t, struct why *w)
     if (!w->rules->has_terminal) {
         return t->terminal_city.n + t->terminal_state.n == 0 ||
                rejection_add(w->r, FIELD_TERMINAL_CITY,
-                             "terminal_city and terminal_state are for POP, not for %s", sec_name(t->sec));
+                             "terminal_city and terminal_state are only for POP, not for %s",
+                             sec_name(t->sec));
     }
     return check_required_text(FIELD_TERMINAL_CITY, t->terminal_city, TERMINAL_CITY_SIZE_MAX, w);
 }
@@ -356,7 +364,8 @@ static bool check_terminal_state(const struct transfer *t, struct why *w)
     for (size_t i = 0; i < t->terminal_state.n; i++) {
         if (t->terminal_state.n != TERMINAL_STATE_SIZE || t->terminal_state.p[i] < 'A' ||
             t->terminal_state.p[i] > 'Z') {
-            return rejection_add(w->r, FIELD_TERMINAL_STATE, "terminal_state is not two capitals, like NY");
+            return rejection_add(w->r, FIELD_TERMINAL_STATE,
+                                 "terminal_state must be two capital letters, such as NY");
         }
     }
     return true;
@@ -367,7 +376,7 @@ static bool check_discretionary(const struct transfer *t, struct why *w)
 {
     if (t->discretionary.n > 0 && w->rules->payment_type != SEC_NEVER) {
         return rejection_add(w->r, FIELD_DISCRETIONARY,
-                             "discretionary is not possible with %s: payment_type stands in its place",
+                             "discretionary is not allowed with %s, which uses that field for payment_type",
                              sec_name(t->sec));
     }
     return check_text(FIELD_DISCRETIONARY, t->discretionary, DISCRETIONARY_SIZE_MAX, w);
@@ -385,7 +394,7 @@ static bool check_payment_type(const struct transfer *t, struct why *w)
                              sec_name(t->sec));
     }
     if (t->payment_type != 'R' && t->payment_type != 'S') {
-        return rejection_add(w->r, FIELD_PAYMENT_TYPE, "payment_type is not one of R, S");
+        return rejection_add(w->r, FIELD_PAYMENT_TYPE, "payment_type must be R or S");
     }
     return true;
 }
@@ -402,7 +411,7 @@ static bool check_effective_date(const struct transfer *t, struct why *w)
             return true;
         }
     }
-    return rejection_add(w->r, FIELD_EFFECTIVE_DATE, "effective_date is not between the years %d and %d",
+    return rejection_add(w->r, FIELD_EFFECTIVE_DATE, "effective_date must be between the years %d and %d",
                          EFFECTIVE_YEAR_MIN, EFFECTIVE_YEAR_MAX);
 }
 
@@ -417,11 +426,12 @@ static bool check_original(const struct transfer *t, struct why *w)
     if ((t->reverses.n > 0) + (t->retries.n > 0) + (t->corrects.n > 0) + (t->after_prenote.n > 0) > 1) {
         return rejection_add(
             w->r, FIELD_REVERSES,
-            "reverses, retries, corrects, after_prenote: a transfer is about one other, in one way");
+            "reverses, retries, corrects, after_prenote: a payment can have only one of these fields");
     }
     if (w->level < LEVEL_REVERSAL) {
-        return rejection_add(w->r, field,
-                             "%s is of a later level than the cluster's ('shardgate upgrade status')", key);
+        return rejection_add(
+            w->r, field,
+            "%s needs a newer format version than the cluster's (see 'shardgate upgrade status')", key);
     }
     if (!check_required_text(field, original, TRANSFER_ID_SIZE_MAX, w)) {
         return false;
@@ -429,8 +439,8 @@ static bool check_original(const struct transfer *t, struct why *w)
     bool may_wait = t->after_prenote.n + t->corrects.n > 0;
     if (t->prenote || (!may_wait && !day_is_none(t->effective_date))) {
         return rejection_add(w->r, t->prenote ? FIELD_PRENOTE : FIELD_EFFECTIVE_DATE,
-                             "%s: with %s a transfer goes out with the next file, and with money",
-                             t->prenote ? "prenote" : "effective_date", key);
+                             "%s: not allowed together with %s", t->prenote ? "prenote" : "effective_date",
+                             key);
     }
     return true;
 }
@@ -440,7 +450,7 @@ static bool check_trace_sequence(const struct transfer *t, struct why *w)
     return t->trace_sequence == 0 || (w->level >= LEVEL_KEPT_TRACES && t->trace_sequence <= TRACE_KEPT_MAX) ||
            rejection_add(
                w->r, FIELD_TRACE_SEQUENCE,
-               "trace_sequence is above those that can be kept, or is of a later level than the cluster's");
+               "trace_sequence is too high to be kept, or needs a newer format version than the cluster's");
 }
 
 static bool check_hold(const struct transfer *t, struct why *w)
@@ -449,21 +459,21 @@ static bool check_hold(const struct transfer *t, struct why *w)
         return true;
     }
     if (w->level < LEVEL_HOLDS) {
-        return rejection_add(w->r, FIELD_HOLD,
-                             "hold is of a later level than the cluster's ('shardgate upgrade status')");
+        return rejection_add(
+            w->r, FIELD_HOLD,
+            "hold needs a newer format version than the cluster's (see 'shardgate upgrade status')");
     }
     return t->reverses.n == 0 ||
-           rejection_add(
-               w->r, FIELD_HOLD,
-               "hold: what takes a payment back must be at the bank within five banking days: send it "
-               "when it may go");
+           rejection_add(w->r, FIELD_HOLD,
+                         "hold: a reversal cannot be held, because it must reach the bank within five "
+                         "banking days. Submit it when it is ready to be sent");
 }
 
 static bool check_consent(const struct transfer *t, struct why *w)
 {
     if (t->consent && w->level < LEVEL_STATUS) {
         return rejection_add(w->r, FIELD_CONSENT,
-                             "consent needs format version 3 ('shardgate upgrade status')");
+                             "consent needs format version 3 (see 'shardgate upgrade status')");
     }
     return !t->consent || t->retries.n > 0 ||
            rejection_add(w->r, FIELD_CONSENT, "consent is allowed only with retries");
@@ -472,8 +482,8 @@ static bool check_consent(const struct transfer *t, struct why *w)
 static bool check_metadata(const struct transfer *t, struct why *w)
 {
     if (t->metadata.n > TRANSFER_METADATA_SIZE_MAX) {
-        return rejection_add(w->r, FIELD_METADATA, "metadata has %zu bytes; at most %d are kept",
-                             t->metadata.n, TRANSFER_METADATA_SIZE_MAX);
+        return rejection_add(w->r, FIELD_METADATA, "metadata has %zu bytes; the limit is %d", t->metadata.n,
+                             TRANSFER_METADATA_SIZE_MAX);
     }
     return true;
 }
@@ -484,7 +494,7 @@ static bool check_addenda(const struct transfer *t, struct why *w)
     size_t max = has_class(w) ? sec_addenda_max(t->sec, w->level) : SIZE_MAX;
     size_t size_max = sec_is_passed(t->sec) ? ACH_RECORD_SIZE : ADDENDA_TEXT_SIZE;
     if (t->addenda_count > max) {
-        return rejection_add(w->r, FIELD_ADDENDA, "addenda has %zu texts; %s takes at most %zu",
+        return rejection_add(w->r, FIELD_ADDENDA, "addenda has too many items (%zu); the limit for %s is %zu",
                              t->addenda_count, sec_name(t->sec), max);
     }
     for (size_t i = 0; t->cipher.n == 0 && i < t->addenda_count; i++) {

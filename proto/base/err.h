@@ -7,24 +7,24 @@
 #define PROTO_BASE_ERR_H
 
 /* name, stable text */
-#define SG_ERR_TABLE(X)                                 \
-    X(SG_OK, "done")                                    \
-    X(SG_INVALID, "invalid input")                      \
-    X(SG_NOTFOUND, "not found")                         \
-    X(SG_EXISTS, "exists already")                      \
-    X(SG_CONFLICT, "conflicts with what is stored")     \
-    X(SG_TOOBIG, "over a limit")                        \
-    X(SG_IO, "input or output failed")                  \
-    X(SG_CORRUPT, "damaged data")                       \
-    X(SG_NOTLEADER, "not the leader")                   \
-    X(SG_UNAVAILABLE, "no leader or no quorum reached") \
-    X(SG_REFUSED, "refused by a safety check")          \
-    X(SG_UNKNOWN, "outcome unknown")                    \
-    X(SG_TIMEOUT, "timed out")                          \
-    X(SG_BUSY, "too much is waiting already")           \
-    X(SG_STOPPED, "stopped")                            \
-    X(SG_UNSUPPORTED, "not supported")                  \
-    X(SG_NOKEY, "encrypted with a key that is not here")
+#define SG_ERR_TABLE(X)                          \
+    X(SG_OK, "done")                             \
+    X(SG_INVALID, "invalid input")               \
+    X(SG_NOTFOUND, "not found")                  \
+    X(SG_EXISTS, "already exists")               \
+    X(SG_CONFLICT, "conflicts with stored data") \
+    X(SG_TOOBIG, "limit exceeded")               \
+    X(SG_IO, "I/O error")                        \
+    X(SG_CORRUPT, "damaged data")                \
+    X(SG_NOTLEADER, "not the leader")            \
+    X(SG_UNAVAILABLE, "no leader or no quorum")  \
+    X(SG_REFUSED, "refused by a safety check")   \
+    X(SG_UNKNOWN, "outcome unknown")             \
+    X(SG_TIMEOUT, "timed out")                   \
+    X(SG_BUSY, "too many requests are waiting")  \
+    X(SG_STOPPED, "stopped")                     \
+    X(SG_UNSUPPORTED, "not supported")           \
+    X(SG_NOKEY, "encrypted with a key that is not available")
 
 #define SG_ERR_ENUM(name, text) name,
 enum sg_err { SG_ERR_TABLE(SG_ERR_ENUM) SG_ERRS };

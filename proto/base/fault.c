@@ -33,7 +33,7 @@ static void *fault_impl;
 /* A misspelt fault would let a test pass that tests nothing. */
 static _Noreturn void fault_bad_spec(const char *spec)
 {
-    (void)fprintf(stderr, "SHARDGATE_FAULT: cannot read '%s'\n", spec);
+    (void)fprintf(stderr, "SHARDGATE_FAULT: cannot parse '%s'\n", spec);
     abort();
 }
 

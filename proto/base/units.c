@@ -150,7 +150,7 @@ static bool aba_has_known_prefix(uint32_t n)
 const char *aba_fault(struct aba a)
 {
     if (a.n == 0) {
-        return "a routing number is not all zeros";
+        return "a routing number cannot be all zeros";
     }
     if (!aba_has_known_prefix(a.n)) {
         return "no routing number begins with these two digits";
@@ -161,11 +161,11 @@ const char *aba_fault(struct aba a)
 static const char *text_fault(struct span text, uint32_t *n)
 {
     if (text.n != ABA_TEXT_SIZE - 1) {
-        return "a routing number has exactly nine digits";
+        return "a routing number must have exactly nine digits";
     }
     int value = digits_value(text.p, text.n);
     if (value < 0) {
-        return "a routing number has digits only";
+        return "a routing number must contain only digits";
     }
     *n = (uint32_t)value;
     return aba_fault((struct aba){*n});

@@ -88,7 +88,7 @@ enum sg_err host_key_parse(struct span text, struct host_key *out, char *why, si
 
     *out = (struct host_key){.blob = BYTES_NONE};
     if (blank == NULL) {
-        return fail(out, why, why_size, "a type and a key are expected: \"ssh-ed25519 AAAA...\"");
+        return fail(out, why, why_size, "expected a key type and a key, such as \"ssh-ed25519 AAAA...\"");
     }
     out->type = span_of(text.p, (size_t)(blank - text.p));
     while (which < TYPES && !span_is(out->type, types[which].type)) {
@@ -96,22 +96,22 @@ enum sg_err host_key_parse(struct span text, struct host_key *out, char *why, si
     }
     if (which == TYPES) {
         return fail(out, why, why_size,
-                    "its type is none of ssh-ed25519, ecdsa-sha2-nistp256, ecdsa-sha2-nistp384, "
-                    "ecdsa-sha2-nistp521, ssh-rsa");
+                    "the key type must be ssh-ed25519, ecdsa-sha2-nistp256, ecdsa-sha2-nistp384, "
+                    "ecdsa-sha2-nistp521 or ssh-rsa");
     }
     struct span encoded = span_of(blank + 1, text.n - out->type.n - 1);
     if (encoded.n > 0 && memchr(encoded.p, ' ', encoded.n) != NULL) {
-        return fail(out, why, why_size, "only the type and the key are expected: leave out what follows");
+        return fail(out, why, why_size, "expected only the key type and the key; remove the text after them");
     }
     if (base64_decode(encoded, &out->blob) != SG_OK) {
-        return fail(out, why, why_size, "its key is not whole base64: part of it may be missing");
+        return fail(out, why, why_size, "the key is not valid base64; part of it may be missing");
     }
     struct span rest = span_bytes(&out->blob);
     if (!take_string(&rest, &inner) || !span_eq(inner, out->type)) {
-        return fail(out, why, why_size, "its key is of another type than it says");
+        return fail(out, why, why_size, "the key does not match its stated type");
     }
     if (!types[which].is_whole(rest)) {
-        return fail(out, why, why_size, "its key is damaged, or RSA of fewer than 1024 bits");
+        return fail(out, why, why_size, "the key is damaged, or is an RSA key of fewer than 1024 bits");
     }
     return SG_OK;
 }

@@ -29,7 +29,7 @@ static enum sg_err process_get(struct rows *rows, uint64_t process, struct audit
 
     *out = (struct audit_process){.sequence = 0};
     if (err == SG_OK && audit_process_decode(value, &a, out) != SG_OK) {
-        err = kv_corrupt(rows->kv, KV_STATE, audit_key_span(&key), "no process of the audit trail");
+        err = kv_corrupt(rows->kv, KV_STATE, audit_key_span(&key), "invalid process row in the audit trail");
     }
     arena_release(&a);
     return err == SG_NOTFOUND ? SG_OK : err;
@@ -204,10 +204,10 @@ enum sg_err audit_apply(struct rows *rows, struct span command)
 
     if (err != SG_OK || c.level > rows->level_max) {
         /* Whole, by the log's checksum: its writer knew more than this program. */
-        err = kv_newer(
-            "an entry of the audit trail's log needs a later program; this one speaks levels %u to %u. "
-            "Nothing is damaged: start that program on this node, it goes on from here",
-            LEVEL_MIN, rows->level_max);
+        err =
+            kv_newer("an entry in the audit trail's log needs a newer release; this release supports format "
+                     "versions %u to %u. No data is damaged. Upgrade this node, and it will resume from here",
+                     LEVEL_MIN, rows->level_max);
     } else {
         rows->level = c.level;
         err = take_all(rows, &c);

@@ -10,7 +10,7 @@ enum sg_err audit_number(struct rows *rows, const struct audit_key *key, uint64_
     struct span value;
     enum sg_err err = rows_get(rows, audit_key_span(key), &value);
     if (err == SG_OK && value.n != 8) {
-        err = damaged(rows, key, "no number of a record");
+        err = damaged(rows, key, "invalid audit record number");
     }
     if (err == SG_OK) {
         *out = be64_get(value.p);
@@ -30,7 +30,7 @@ enum sg_err audit_state(struct rows *rows, struct audit_state *out)
         return SG_OK;
     }
     if (err == SG_OK && audit_state_decode(value, &a, out) != SG_OK) {
-        err = damaged(rows, &key, "no state of the audit trail");
+        err = damaged(rows, &key, "invalid audit trail state");
     }
     arena_release(&a);
     return err;
@@ -44,14 +44,14 @@ enum sg_err audit_link(struct rows *rows, uint64_t number, struct arena *a, stru
     enum sg_err err = rows_get(rows, audit_key_span(&key), &value);
 
     if (err == SG_NOTFOUND) {
-        return damaged(rows, &key, "missing record of the audit trail");
+        return damaged(rows, &key, "missing audit record");
     }
     if (err != SG_OK) {
         return err;
     }
     if (audit_row_decode(value, a, &row) != SG_OK ||
         audit_record_decode(row.record, a, &out->record) != SG_OK) {
-        return damaged(rows, &key, "no record of the audit trail");
+        return damaged(rows, &key, "invalid audit record");
     }
     out->number = number;
     out->chain = row.chain;

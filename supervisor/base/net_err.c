@@ -9,8 +9,7 @@
 #include "proto/base/check.h"
 #include "supervisor/base/address.h"
 
-#define ADDRESS_HINT \
-    " (write it as tcp://host:port or ipc:///path; to listen, it must be one of this machine)"
+#define ADDRESS_HINT " (use tcp://host:port or ipc:///path; a listen address must belong to this machine)"
 
 struct net_err_row {
     int rv;
@@ -22,7 +21,7 @@ static const struct net_err_row rows[] = {
     {NNG_EADDRINVAL, SG_INVALID, ADDRESS_HINT},
     {NNG_EINVAL, SG_INVALID, ADDRESS_HINT},
     {NNG_ENOTSUP, SG_INVALID, ADDRESS_HINT},
-    {NNG_EADDRINUSE, SG_EXISTS, " (does another process listen there?)"},
+    {NNG_EADDRINUSE, SG_EXISTS, " (is another process listening on it?)"},
     {NNG_ETIMEDOUT, SG_TIMEOUT, ""},
     {NNG_ECLOSED, SG_STOPPED, ""},
 };

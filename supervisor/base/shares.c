@@ -126,8 +126,8 @@ uint32_t shares_wait_ms(struct shares *all, const char *who, uint64_t now_ms, ch
     }
     uint32_t wait_ms = (uint32_t)((until_us - now_us - SECOND_US + 999) / 1000);
     (void)snprintf(why, why_size,
-                   "more than %u requests a second from one caller are too many for this node (limits in its "
-                   "file): come again in %u ms",
+                   "rate limit exceeded: this node allows each caller %u per second (see limits in the node "
+                   "file). Retry in %u ms",
                    all->per_second, wait_ms);
     return wait_ms;
 }

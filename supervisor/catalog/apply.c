@@ -238,7 +238,7 @@ static enum sg_err change_all(struct rows *rows, uint64_t index, const struct ca
     enum sg_err err;
 
     if (!all_sound(c)) {
-        (void)snprintf(refusal, refusal_size, "an object of the change cannot be decoded");
+        (void)snprintf(refusal, refusal_size, "the change contains an object that cannot be decoded");
         return SG_OK;
     }
     before = mem_zalloc(c->changes_count, sizeof *before);
@@ -292,37 +292,39 @@ static void judge(const struct catalog_model *m, const struct catalog_command *c
 
     refusal[0] = '\0';
     if (c->base_version != m->version) {
-        (void)snprintf(refusal, size,
-                       "the configuration changed meanwhile (version %llu, not %llu): apply again",
-                       (unsigned long long)m->version, (unsigned long long)c->base_version);
+        (void)snprintf(
+            refusal, size,
+            "the configuration changed in the meantime (it is at version %llu, not %llu). Apply it again",
+            (unsigned long long)m->version, (unsigned long long)c->base_version);
         return;
     }
     for (size_t i = 0; i < c->changes_count; i++) {
         if (c->changes[i].kind == CATALOG_NODE && !node_is_new_or_same(m, &c->changes[i])) {
-            (void)snprintf(refusal, size, "node %s is registered with another data directory",
+            (void)snprintf(refusal, size, "node %s is registered with a different data directory",
                            span_cstr(c->changes[i].name, name, sizeof name));
             return;
         }
         if (c->changes[i].encoded.n == 0 && !is_there(m, &c->changes[i])) {
-            (void)snprintf(refusal, size, "%s %s is not there any more",
-                           catalog_kind_name(c->changes[i].kind),
+            (void)snprintf(refusal, size, "%s %s no longer exists", catalog_kind_name(c->changes[i].kind),
                            span_cstr(c->changes[i].name, name, sizeof name));
             return;
         }
         if (is_steering(c->changes[i].kind) && m->level.level < LEVEL_STEERING) {
-            (void)snprintf(refusal, size, "drains and pins are of level %u, and the catalog stands at %u",
+            (void)snprintf(refusal, size,
+                           "drains and pins need format version %u, but the catalog is at version %u",
                            LEVEL_STEERING, m->level.level);
             return;
         }
         if (c->changes[i].kind == CATALOG_KEY && !key_is_next_or_retired(m, &c->changes[i])) {
-            (void)snprintf(refusal, size, "key %s is neither the next one nor an older one that is retired",
+            (void)snprintf(refusal, size,
+                           "key %s must be the next key, or an older key that is being retired",
                            span_cstr(c->changes[i].name, name, sizeof name));
             return;
         }
     }
     twice = named_twice(c);
     if (twice != NULL) {
-        (void)snprintf(refusal, size, "%s %s is named twice", catalog_kind_name(twice->kind),
+        (void)snprintf(refusal, size, "%s %s appears twice in the change", catalog_kind_name(twice->kind),
                        span_cstr(twice->name, name, sizeof name));
     }
 }
@@ -343,16 +345,18 @@ static enum sg_err judge_level(const struct rows *rows, const struct catalog_mod
             if (to.level > rows->level_max) {
                 err = catalog_newer(rows, to.level, to.program);
             } else if (to.level <= m->level.level) {
-                (void)snprintf(refusal, size, "the catalog stands at level %u, which never goes back",
-                               m->level.level);
+                (void)snprintf(
+                    refusal, size,
+                    "the catalog is already at format version %u, and the version can only increase",
+                    m->level.level);
             }
             level = to.level > level ? to.level : level;
         }
         arena_release(&a);
     }
     if (err == SG_OK && refusal[0] == '\0' && c->level > level) {
-        (void)snprintf(refusal, size, "made under level %u; the catalog stands at level %u", c->level,
-                       m->level.level);
+        (void)snprintf(refusal, size, "the change needs format version %u, but the catalog is at version %u",
+                       c->level, m->level.level);
     }
     return err;
 }

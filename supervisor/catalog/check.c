@@ -33,7 +33,7 @@ static enum sg_err check_names(struct judge *j)
         err = catalog_index_make(j, &j->calendars, "calendar", c->calendars_count, calendar_name);
     }
     if (err == SG_OK && c->shards_count > CATALOG_OBJECTS_MAX) {
-        err = judge_refuse(j, "%zu shards; %d are allowed", c->shards_count, CATALOG_OBJECTS_MAX);
+        err = judge_refuse(j, "too many shards (%zu); the limit is %d", c->shards_count, CATALOG_OBJECTS_MAX);
     }
     return err;
 }
@@ -49,8 +49,8 @@ static enum sg_err check_calendar(struct judge *j, const struct calendar_setting
     j->line = 0;
     return judge_refuse(
         j,
-        "calendar %s: exceptions of windows are of level %u and the cluster stands at level %u: take "
-        "them out, or raise the level first ('shardgate upgrade status')",
+        "calendar %s: window exceptions need format version %u, but the cluster is at version %u. Remove "
+        "them, or finish the upgrade first (see 'shardgate upgrade status')",
         span_cstr(c->name, name, sizeof name), LEVEL_TIMES, j->level);
 }
 
@@ -78,18 +78,18 @@ static enum sg_err check_preferred(struct judge *j, const struct shard_settings 
             is_found = is_found || span_eq(s->replicas[k], wanted[i]);
         }
         if (!is_found) {
-            return judge_refuse(j, "shard %s: preferred: %s holds no replica of it", aba,
+            return judge_refuse(j, "shard %s: preferred: node %s has no replica of this shard", aba,
                                 span_cstr(wanted[i], name, sizeof name));
         }
     }
     if (s->preferred_else.n > 0 && (s->preferred.n == 0 || span_eq(s->preferred, s->preferred_else))) {
-        return judge_refuse(j, "shard %s: preferred: two different nodes are expected, or one", aba);
+        return judge_refuse(j, "shard %s: preferred: expected one node, or two different nodes", aba);
     }
     if (s->preferred_else.n > 0 && j->level < LEVEL_STEERING) {
         return judge_refuse(
             j,
-            "shard %s: preferred: a second node is of level %u and the cluster stands at level %u: "
-            "name one, or raise the level first ('shardgate upgrade status')",
+            "shard %s: preferred: a second node needs format version %u, but the cluster is at version %u. "
+            "Remove it, or finish the upgrade first (see 'shardgate upgrade status')",
             aba, LEVEL_STEERING, j->level);
     }
     return SG_OK;
@@ -101,8 +101,8 @@ static enum sg_err check_replicas(struct judge *j, const struct shard_settings *
     struct span gone = SPAN_NONE;
 
     if (s->replicas_count < REPLICAS_MIN || s->replicas_count > REPLICAS_MAX) {
-        return judge_refuse(j, "shard %s: replicas: %zu nodes; %d to %d are allowed", aba, s->replicas_count,
-                            REPLICAS_MIN, REPLICAS_MAX);
+        return judge_refuse(j, "shard %s: replicas: the number of nodes is %zu, but must be %d to %d", aba,
+                            s->replicas_count, REPLICAS_MIN, REPLICAS_MAX);
     }
     for (size_t i = 0; i < s->replicas_count; i++) {
         const struct node_settings *node = node_of(j, s->replicas[i]);
@@ -114,26 +114,24 @@ static enum sg_err check_replicas(struct judge *j, const struct shard_settings *
                                               offsetof(struct node_settings, name), s->replicas[i], meant));
         }
         if (node->is_standby) {
-            return judge_refuse(
-                j,
-                "shard %s: replicas: node %s is a standby, which follows every routing number "
-                "and votes in none: name another one",
-                aba, name);
+            return judge_refuse(j,
+                                "shard %s: replicas: node %s is a standby, which copies every shard but "
+                                "cannot vote. Choose another node",
+                                aba, name);
         }
         gone = catalog_is_gone(node) ? node->name : gone;
         for (size_t k = 0; k < i; k++) {
             if (span_eq(s->replicas[k], s->replicas[i])) {
-                return judge_refuse(j, "shard %s: replicas: node %s is named twice", aba, name);
+                return judge_refuse(j, "shard %s: replicas: node %s is listed twice", aba, name);
             }
         }
     }
     /* One node is replaced at a time. It comes back when every group goes on without it: this one never would. */
     if (gone.n > 0 && s->replicas_count == REPLICAS_MIN) {
-        return judge_refuse(
-            j,
-            "shard %s: replicas: node %s is being replaced, and without it there is no majority: "
-            "name a third node, or wait for that ('shardgate op list')",
-            aba, span_cstr(gone, name, sizeof name));
+        return judge_refuse(j,
+                            "shard %s: replicas: node %s is being replaced, so the shard would have no "
+                            "quorum. Add a third node, or wait for the replacement (see 'shardgate op list')",
+                            aba, span_cstr(gone, name, sizeof name));
     }
     return check_preferred(j, s, aba);
 }
@@ -205,20 +203,19 @@ static enum sg_err check_shard(struct judge *j, const struct shard_settings *s)
     if (err == SG_OK && j->level < LEVEL_WRITTEN && (s->same_day_deadline_minute != 0 || s->keep_case)) {
         err = judge_refuse(
             j,
-            "shard %s: same_day_deadline and text: keep are of level %u and the cluster stands at "
-            "level %u: take them out, or raise the level first ('shardgate upgrade status')",
+            "shard %s: same_day_deadline and text: keep need format version %u, but the cluster is at "
+            "version %u. Remove them, or finish the upgrade first (see 'shardgate upgrade status')",
             aba, LEVEL_WRITTEN, j->level);
     }
     if (err == SG_OK && j->level < LEVEL_PROBE_BEFORE && s->probe_before_ms != 0) {
-        err =
-            judge_refuse(j,
-                         "shard %s: probe_before is of level %u and the cluster stands at level %u: take it "
-                         "out, or raise the level first ('shardgate upgrade status')",
-                         aba, LEVEL_PROBE_BEFORE, j->level);
+        err = judge_refuse(j,
+                           "shard %s: probe_before needs format version %u, but the cluster is at version "
+                           "%u. Remove it, or finish the upgrade first (see 'shardgate upgrade status')",
+                           aba, LEVEL_PROBE_BEFORE, j->level);
     }
     if (err == SG_OK && s->probe_before_ms != 0 &&
         (s->probe_before_ms < PROBE_BEFORE_MIN_MS || s->probe_before_ms > PROBE_BEFORE_MAX_MS)) {
-        err = judge_refuse(j, "shard %s: probe_before: from 1m to 24h", aba);
+        err = judge_refuse(j, "shard %s: probe_before: must be from 1m to 24h", aba);
     }
     if (err == SG_OK) {
         err = check_screening(j, &s->screening, aba);

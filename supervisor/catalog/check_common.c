@@ -47,7 +47,8 @@ enum sg_err catalog_index_make(struct judge *j, struct catalog_index *index, con
     char text[NAME_SIZE_MAX + 1];
 
     if (count > CATALOG_OBJECTS_MAX) {
-        return judge_refuse(j, "%zu %ss; %d are allowed", count, kind, CATALOG_OBJECTS_MAX);
+        return judge_refuse(j, "the configuration has %zu %ss; the limit is %d", count, kind,
+                            CATALOG_OBJECTS_MAX);
     }
     index->entries = arena_array(j->a, count, sizeof *index->entries);
     index->count = count;
@@ -55,9 +56,10 @@ enum sg_err catalog_index_make(struct judge *j, struct catalog_index *index, con
         struct span s = name(j->c, i);
         index->entries[i] = (struct catalog_index_entry){s, i};
         if (!catalog_is_name(s)) {
-            return judge_refuse(
-                j, "%s %s: a name has 1 to %d of A-Z a-z 0-9 - _ . and begins with a letter or digit", kind,
-                span_cstr(s, text, sizeof text), NAME_SIZE_MAX);
+            return judge_refuse(j,
+                                "%s %s: a name must have 1 to %d letters, digits, '-', '_' or '.', and start "
+                                "with a letter or digit",
+                                kind, span_cstr(s, text, sizeof text), NAME_SIZE_MAX);
         }
     }
     if (count > 0) {
@@ -65,7 +67,7 @@ enum sg_err catalog_index_make(struct judge *j, struct catalog_index *index, con
     }
     for (size_t i = 1; i < count; i++) {
         if (by_name(&index->entries[i - 1], &index->entries[i]) == 0) {
-            return judge_refuse(j, "%s %s is there twice", kind,
+            return judge_refuse(j, "%s %s is defined twice", kind,
                                 span_cstr(index->entries[i].name, text, sizeof text));
         }
     }

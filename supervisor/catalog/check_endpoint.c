@@ -22,8 +22,8 @@ bool check_is_secret_name(struct span s)
 static enum sg_err check_refuse_secret(struct judge *j, const char *name)
 {
     return judge_refuse(j,
-                        "endpoint %s: secrets are named by their file in secrets_dir, without a "
-                        "directory and without a dot in front (and never written here themselves)",
+                        "endpoint %s: a secret must be the name of a file in secrets_dir, with no directory "
+                        "and no leading dot. Never put the secret itself here",
                         name);
 }
 
@@ -45,11 +45,11 @@ static enum sg_err check_user(struct judge *j, struct span user, const char *nam
 {
     for (size_t i = 0; i < user.n; i++) {
         if (user.p[i] <= ' ' || user.p[i] > '~') {
-            return judge_refuse(j, "endpoint %s: user: no blanks, and only ASCII", name);
+            return judge_refuse(j, "endpoint %s: user: must be ASCII, without spaces", name);
         }
     }
     if (user.n == 0 || user.n > USER_SIZE_MAX) {
-        return judge_refuse(j, "endpoint %s: user: 1 to %d characters", name, USER_SIZE_MAX);
+        return judge_refuse(j, "endpoint %s: user: must have 1 to %d characters", name, USER_SIZE_MAX);
     }
     return SG_OK;
 }
@@ -62,14 +62,15 @@ static bool is_timeout(int64_t ms)
 static enum sg_err check_numbers(struct judge *j, const struct sftp_settings *s, const char *name)
 {
     if (s->port < 1 || s->port > UINT16_MAX) {
-        return judge_refuse(j, "endpoint %s: port: from 1 to %d", name, UINT16_MAX);
+        return judge_refuse(j, "endpoint %s: port: must be from 1 to %d", name, UINT16_MAX);
     }
     if (!is_timeout(s->connect_timeout_ms) || !is_timeout(s->request_timeout_ms)) {
-        return judge_refuse(j, "endpoint %s: connect_timeout and request_timeout: from %ds to %ds", name,
-                            BANK_TIMEOUT_MIN_MS / 1000, BANK_TIMEOUT_MAX_MS / 1000);
+        return judge_refuse(j, "endpoint %s: connect_timeout and request_timeout must be from %ds to %ds",
+                            name, BANK_TIMEOUT_MIN_MS / 1000, BANK_TIMEOUT_MAX_MS / 1000);
     }
     if (s->connections < 1 || s->connections > BANK_SERVER_REQUESTS_MAX) {
-        return judge_refuse(j, "endpoint %s: connections: from 1 to %d", name, BANK_SERVER_REQUESTS_MAX);
+        return judge_refuse(j, "endpoint %s: connections: must be from 1 to %d", name,
+                            BANK_SERVER_REQUESTS_MAX);
     }
     return SG_OK;
 }
@@ -88,7 +89,7 @@ static enum sg_err check_sources(struct judge *j, const struct sftp_settings *s,
             return judge_refuse(j, "endpoint %s: source_address: there is no node %s", name, node);
         }
         if (!network_is_address(a->address)) {
-            return judge_refuse(j, "endpoint %s: source_address: %s: an address is expected, not a name",
+            return judge_refuse(j, "endpoint %s: source_address: %s: expected an IP address, not a host name",
                                 name, node);
         }
     }
@@ -101,12 +102,12 @@ static enum sg_err check_proxy(struct judge *j, const struct proxy_settings *p, 
         return SG_OK;
     }
     if (!is_host(p->host)) {
-        return judge_refuse(j, "endpoint %s: proxy: host: a name or an address is expected", name);
+        return judge_refuse(j, "endpoint %s: proxy: host: expected a host name or an IP address", name);
     }
     if (p->password.n > 0 && !check_is_secret_name(p->password)) {
         return judge_refuse(j,
-                            "endpoint %s: proxy: password: names a file in secrets_dir, without a directory "
-                            "and without a dot in front",
+                            "endpoint %s: proxy: password: must be the name of a file in secrets_dir, with "
+                            "no directory and no leading dot",
                             name);
     }
     return SG_OK;
@@ -116,10 +117,10 @@ static enum sg_err check_proxy(struct judge *j, const struct proxy_settings *p, 
 static enum sg_err check_way(struct judge *j, const struct sftp_settings *s, const char *name)
 {
     if (!is_host(s->host)) {
-        return judge_refuse(j, "endpoint %s: host: a name or an address is expected", name);
+        return judge_refuse(j, "endpoint %s: host: expected a host name or an IP address", name);
     }
     if (s->source_address.n > 0 && !network_is_address(s->source_address)) {
-        return judge_refuse(j, "endpoint %s: source_address: an address is expected, not a name", name);
+        return judge_refuse(j, "endpoint %s: source_address: expected an IP address, not a host name", name);
     }
     enum sg_err err = check_user(j, s->user, name);
     if (err == SG_OK) {
@@ -136,17 +137,18 @@ static enum sg_err check_way(struct judge *j, const struct sftp_settings *s, con
 static enum sg_err check_auth(struct judge *j, const struct sftp_settings *s, const char *name)
 {
     if (s->auth_count < 1 || s->auth_count > AUTH_MAX) {
-        return judge_refuse(
-            j, "endpoint %s: 1 to %d ways to log in are needed: key:, password: or auth:", name, AUTH_MAX);
+        return judge_refuse(j, "endpoint %s: expected 1 to %d login methods. Set key, password or auth", name,
+                            AUTH_MAX);
     }
     for (size_t i = 0; i < s->auth_count; i++) {
         const struct auth_settings *a = &s->auth[i];
         bool is_key = a->kind == AUTH_KEY;
         if (a->kind != AUTH_KEY && a->kind != AUTH_PASSWORD && a->kind != AUTH_KEYBOARD) {
-            return judge_refuse(j, "endpoint %s: auth: one way is of no kind that is known", name);
+            return judge_refuse(j, "endpoint %s: auth: unknown login method", name);
         }
         if (!is_key && (a->passphrase.n > 0 || a->certificate.n > 0)) {
-            return judge_refuse(j, "endpoint %s: auth: passphrase and certificate belong to a key", name);
+            return judge_refuse(j, "endpoint %s: auth: passphrase and certificate are allowed only with key",
+                                name);
         }
         if (!check_is_secret_name(a->secret) ||
             (a->passphrase.n > 0 && !check_is_secret_name(a->passphrase)) ||
@@ -160,17 +162,17 @@ static enum sg_err check_auth(struct judge *j, const struct sftp_settings *s, co
 static enum sg_err check_host_keys(struct judge *j, const struct sftp_settings *s, const char *name)
 {
     if (s->host_keys_count > HOST_KEYS_MAX) {
-        return judge_refuse(j, "endpoint %s: host_keys: at most %d", name, HOST_KEYS_MAX);
+        return judge_refuse(j, "endpoint %s: host_keys: the limit is %d keys", name, HOST_KEYS_MAX);
     }
     for (size_t i = 0; i < s->host_keys_count; i++) {
         struct host_key key;
         char why[256];
         if (s->host_keys[i].n > HOST_KEY_SIZE_MAX) {
-            return judge_refuse(j, "endpoint %s: host_keys: number %zu has over %d characters", name, i + 1,
-                                HOST_KEY_SIZE_MAX);
+            return judge_refuse(j, "endpoint %s: host_keys: key %zu is longer than %d characters", name,
+                                i + 1, HOST_KEY_SIZE_MAX);
         }
         if (host_key_parse(s->host_keys[i], &key, why, sizeof why) != SG_OK) {
-            return judge_refuse(j, "endpoint %s: host_keys: number %zu: %s", name, i + 1, why);
+            return judge_refuse(j, "endpoint %s: host_keys: key %zu: %s", name, i + 1, why);
         }
         host_key_release(&key);
     }
@@ -184,11 +186,10 @@ static enum sg_err check_sftp(struct judge *j, const struct endpoint_settings *e
     enum sg_err err;
 
     if (j->level < LEVEL_SFTP) {
-        return judge_refuse(
-            j,
-            "endpoint %s: kind: sftp is of level %u and the cluster stands at level %u: take it "
-            "out, or raise the level first ('shardgate upgrade status')",
-            name, LEVEL_SFTP, j->level);
+        return judge_refuse(j,
+                            "endpoint %s: kind: sftp needs format version %u, but the cluster is at version "
+                            "%u. Remove it, or finish the upgrade first (see 'shardgate upgrade status')",
+                            name, LEVEL_SFTP, j->level);
     }
     err = check_way(j, s, name);
     if (err == SG_OK) {
@@ -222,10 +223,10 @@ static enum sg_err check_files(struct judge *j, const struct ftp_settings *s, co
         return check_refuse_secret(j, name);
     }
     if ((s->certificate.n > 0) != (s->key.n > 0)) {
-        return judge_refuse(j, "endpoint %s: certificate and key: one needs the other", name);
+        return judge_refuse(j, "endpoint %s: certificate and key must be set together", name);
     }
     if (s->passphrase.n > 0 && s->key.n == 0) {
-        return judge_refuse(j, "endpoint %s: passphrase: belongs to a key", name);
+        return judge_refuse(j, "endpoint %s: passphrase is allowed only with key", name);
     }
     return SG_OK;
 }
@@ -236,17 +237,18 @@ static enum sg_err check_ftp(struct judge *j, const struct endpoint_settings *e,
     const struct ftp_settings *s = &e->ftp;
     const struct sftp_settings server = settings_server(s);
     if (j->level < LEVEL_FTP) {
-        return judge_refuse(j,
-                            "endpoint %s: kinds ftp and ftps are of level %u and the cluster stands at level "
-                            "%u: take it out, or raise the level first ('shardgate upgrade status')",
-                            name, LEVEL_FTP, j->level);
+        return judge_refuse(
+            j,
+            "endpoint %s: kinds ftp and ftps need format version %u, but the cluster is at version %u. "
+            "Remove the endpoint, or finish the upgrade first (see 'shardgate upgrade status')",
+            name, LEVEL_FTP, j->level);
     }
     enum sg_err err = check_way(j, &server, name);
     if (err == SG_OK && e->kind == ENDPOINT_FTP && !s->insecure && !is_loopback(s->host)) {
         return judge_refuse(
             j,
-            "endpoint %s: kind: ftp sends the password and every payment in clear: use ftps "
-            "or sftp, or write insecure: true if the way to this server is protected otherwise",
+            "endpoint %s: kind: ftp sends the password and every payment unencrypted. Use ftps or sftp, or "
+            "set insecure: true if the connection is protected in another way",
             name);
     }
     return err == SG_OK ? check_files(j, s, name) : err;
@@ -258,16 +260,15 @@ static enum sg_err check_ftp(struct judge *j, const struct endpoint_settings *e,
 static enum sg_err check_gpg(struct judge *j, const struct gpg_settings *s, const char *name)
 {
     if (j->level < LEVEL_GPG) {
-        return judge_refuse(
-            j,
-            "endpoint %s: gpg is of level %u and the cluster stands at level %u: take it out, or raise the "
-            "level first ('shardgate upgrade status')",
-            name, LEVEL_GPG, j->level);
+        return judge_refuse(j,
+                            "endpoint %s: gpg needs format version %u, but the cluster is at version %u. "
+                            "Remove it, or finish the upgrade first (see 'shardgate upgrade status')",
+                            name, LEVEL_GPG, j->level);
     }
     for (size_t i = 0; i < s->encrypt_to_count; i++) {
         for (size_t k = 0; k < i; k++) {
             if (span_eq(s->encrypt_to[k], s->encrypt_to[i])) {
-                return judge_refuse(j, "endpoint %s: gpg: encrypt_to: number %zu is there twice", name,
+                return judge_refuse(j, "endpoint %s: gpg: encrypt_to: fingerprint %zu is a duplicate", name,
                                     i + 1);
             }
         }
@@ -285,37 +286,36 @@ enum sg_err check_endpoint(struct judge *j, const struct endpoint_settings *e)
     char name[NAME_SIZE_MAX + 1];
     (void)span_cstr(e->name, name, sizeof name);
     if (e->kind == ENDPOINT_NONE) {
-        return judge_refuse(j, "endpoint %s: kind: directory, sftp, ftps, ftp or program is needed", name);
+        return judge_refuse(j, "endpoint %s: kind: must be directory, sftp, ftps, ftp or program", name);
     }
     if (e->drop_dir.n == 0 || e->staging_dir.n == 0) {
-        return judge_refuse(j, "endpoint %s: drop_dir and staging_dir are both needed", name);
+        return judge_refuse(j, "endpoint %s: drop_dir and staging_dir are both required", name);
     }
     if (e->rate_limit_bytes != 0 && e->rate_limit_bytes < RATE_LIMIT_MIN_BYTES) {
         return judge_refuse(
-            j, "endpoint %s: rate_limit is below %d bytes a second: raise it, or write none for no limit",
+            j,
+            "endpoint %s: rate_limit is below %d bytes per second. Raise it, or set it to none for no limit",
             name, RATE_LIMIT_MIN_BYTES);
     }
     if (e->mode != 0 && j->level < LEVEL_FILE_MODE) {
-        return judge_refuse(
-            j,
-            "endpoint %s: mode is of level %u and the cluster stands at level %u: take it out, or raise the "
-            "level first ('shardgate upgrade status')",
-            name, LEVEL_FILE_MODE, j->level);
+        return judge_refuse(j,
+                            "endpoint %s: mode needs format version %u, but the cluster is at version %u. "
+                            "Remove it, or finish the upgrade first (see 'shardgate upgrade status')",
+                            name, LEVEL_FILE_MODE, j->level);
     }
     if (e->confirm_with != CONFIRM_WITH_NONE && j->level < LEVEL_CONFIRM) {
         return judge_refuse(
             j,
-            "endpoint %s: confirm_with is of level %u and the cluster stands at level %u: take "
-            "it out, or raise the level first ('shardgate upgrade status')",
+            "endpoint %s: confirm_with needs format version %u, but the cluster is at version %u. Remove it, "
+            "or finish the upgrade first (see 'shardgate upgrade status')",
             name, LEVEL_CONFIRM, j->level);
     }
     if (j->level < LEVEL_CLASSES && endpoint_has_classes(e)) {
-        return judge_refuse(
-            j,
-            "endpoint %s: rename, on_doubt, final_exists, fsync, dir_fsync and temp_suffix are of level %u "
-            "and the cluster "
-            "stands at level %u: take them out, or raise the level first ('shardgate upgrade status')",
-            name, LEVEL_CLASSES, j->level);
+        return judge_refuse(j,
+                            "endpoint %s: rename, on_doubt, final_exists, fsync, dir_fsync and temp_suffix "
+                            "need format version %u, but the cluster is at version %u. Remove them, or "
+                            "finish the upgrade first (see 'shardgate upgrade status')",
+                            name, LEVEL_CLASSES, j->level);
     }
     if (e->gpg.encrypt_to_count > 0) {
         enum sg_err err = check_gpg(j, &e->gpg, name);
@@ -326,8 +326,8 @@ enum sg_err check_endpoint(struct judge *j, const struct endpoint_settings *e)
     if (e->kind == ENDPOINT_PROGRAM && j->level < LEVEL_PROGRAM) {
         return judge_refuse(
             j,
-            "endpoint %s: kind: program is of level %u and the cluster stands at level %u: take it out, or "
-            "raise the level first ('shardgate upgrade status')",
+            "endpoint %s: kind: program needs format version %u, but the cluster is at version %u. Remove "
+            "it, or finish the upgrade first (see 'shardgate upgrade status')",
             name, LEVEL_PROGRAM, j->level);
     }
     if (e->kind == ENDPOINT_DIRECTORY || e->kind == ENDPOINT_PROGRAM) {

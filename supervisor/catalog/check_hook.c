@@ -25,16 +25,17 @@ static bool is_url(struct span url, const char *scheme)
 static enum sg_err check_way_to(struct judge *j, const struct hook_way *w, const char *what)
 {
     if (!is_url(w->url, "https://") && !(w->insecure && is_url(w->url, "http://"))) {
-        return judge_refuse(j,
-                            "%s: url: https://HOST/PATH is expected, without a user (with 'insecure: true' "
-                            "http:// is taken, too: who is between reads it, and may answer)",
-                            what);
+        return judge_refuse(
+            j,
+            "%s: url: expected https://HOST/PATH, without a user name. 'insecure: true' allows http://, but "
+            "anyone on the network path can then read requests and forge responses",
+            what);
     }
     if (!check_is_secret_name(w->secret) || (w->ca.n > 0 && !check_is_secret_name(w->ca))) {
-        return judge_refuse(j,
-                            "%s: secret and ca are named by their file in secrets_dir, without a directory "
-                            "and without a dot in front",
-                            what);
+        return judge_refuse(
+            j,
+            "%s: secret and ca must be names of files in secrets_dir, with no directory and no leading dot",
+            what);
     }
     return SG_OK;
 }
@@ -47,14 +48,16 @@ static enum sg_err check_hook(struct judge *j, const struct hook_settings *h)
     struct aba aba;
     (void)snprintf(what, sizeof what, "hook %s", span_cstr(h->name, word, sizeof word));
     if (!catalog_is_name(h->name)) {
-        return judge_refuse(j,
-                            "%s: a name has 1 to %d of A-Z a-z 0-9 - _ . and begins with a letter or digit",
-                            what, NAME_SIZE_MAX);
+        return judge_refuse(
+            j,
+            "%s: a name must have 1 to %d letters, digits, '-', '_' or '.', and start with a letter or digit",
+            what, NAME_SIZE_MAX);
     }
     for (size_t i = 0; i < h->kinds_count; i++) {
         if (!event_is_kind(h->kinds[i])) {
             return judge_refuse(j,
-                                "%s: kinds: there are no events %s: 'file.hold' is a kind, 'file' a family",
+                                "%s: kinds: unknown event %s. Use an event name such as 'file.hold', or a "
+                                "family such as 'file'",
                                 what, span_cstr(h->kinds[i], word, sizeof word));
         }
     }
@@ -66,7 +69,7 @@ static enum sg_err check_hook(struct judge *j, const struct hook_settings *h)
     }
     if (h->retry_for_ms != 0 &&
         (h->retry_for_ms < HOOK_RETRY_FOR_MIN_MS || h->retry_for_ms > HOOK_RETRY_FOR_MAX_MS)) {
-        return judge_refuse(j, "%s: retry_for: from 1m to 2160h", what);
+        return judge_refuse(j, "%s: retry_for: must be from 1m to 2160h", what);
     }
     return check_way_to(j, &h->way, what);
 }
@@ -88,7 +91,7 @@ enum sg_err check_screening(struct judge *j, const struct screening_settings *s,
     }
     (void)snprintf(what, sizeof what, "shard %s: screening", aba);
     if (s->deadline_ms < SCREENING_DEADLINE_MIN_MS || s->deadline_ms > SCREENING_DEADLINE_MAX_MS) {
-        return judge_refuse(j, "%s: deadline: from 1s to 168h", what);
+        return judge_refuse(j, "%s: deadline: must be from 1s to 168h", what);
     }
     return check_way_to(j, &s->way, what);
 }

@@ -40,11 +40,10 @@ static enum sg_err check_odfis(struct judge *j)
         char a[ABA_TEXT_SIZE];
         char b[ABA_TEXT_SIZE];
         if (strcmp(rows[i - 1].odfi, rows[i].odfi) == 0) {
-            return judge_refuse(
-                j,
-                "shards %s and %s both send for ODFI %s: their trace numbers would collide; give each an "
-                "odfi of its own",
-                aba_text(rows[i - 1].shard, a), aba_text(rows[i].shard, b), rows[i].odfi);
+            return judge_refuse(j,
+                                "shards %s and %s both use ODFI %s, so their trace numbers would collide. "
+                                "Give each its own odfi",
+                                aba_text(rows[i - 1].shard, a), aba_text(rows[i].shard, b), rows[i].odfi);
         }
     }
     return SG_OK;
@@ -131,8 +130,8 @@ static enum sg_err check_dirs(struct judge *j)
         const struct endpoint_settings *drop = rows[i].endpoint;
         if (!rows[i - 1].is_drop && rows[i].is_drop && span_eq(rows[i - 1].dir, rows[i].dir)) {
             return judge_refuse(j,
-                                "endpoint %.*s: staging_dir must not be drop_dir%s%.*s: the bank would take "
-                                "files half written",
+                                "endpoint %.*s: staging_dir must not be the drop_dir%s%.*s, or the bank "
+                                "could pick up partly written files",
                                 (int)staging->name.n, (const char *)staging->name.p,
                                 staging == drop ? "" : " of endpoint ",
                                 staging == drop ? 0 : (int)drop->name.n, (const char *)drop->name.p);
@@ -180,16 +179,17 @@ static enum sg_err judge_inbound(struct judge *j, const struct fetch_row *x, con
     }
     if (x->shard.n == 0) {
         return judge_refuse(j,
-                            "shard %s: inbound: dir: our own files go there: name the directory in which the "
-                            "bank lays files for us",
+                            "shard %s: inbound: dir: this directory is used for outgoing files. Use the "
+                            "directory where the bank puts its files for you",
                             aba_text(y->shard, a));
     }
     return !span_eq(x->match, y->match) || !(x->takes_away || y->takes_away)
                ? SG_OK
-               : judge_refuse(j,
-                              "shards %s and %s: inbound: both fetch the same files, and what one takes away "
-                              "the other never sees: give each a match of its own, or set after: keep",
-                              aba_text(x->shard, a), aba_text(y->shard, b));
+               : judge_refuse(
+                     j,
+                     "shards %s and %s: inbound: both fetch the same files, so one would miss the files that "
+                     "the other moves or deletes. Give each its own match, or set after: keep",
+                     aba_text(x->shard, a), aba_text(y->shard, b));
 }
 
 /* Of a file that is stored here only its directory is known: that must say with which keys it is read. rows: of s. */
@@ -203,8 +203,8 @@ static enum sg_err judge_keys(struct judge *j, const struct shard_settings *s, c
             if (x.n > 0 && y.n > 0 && !span_eq(x, y) && span_eq(rows[i].dir, rows[k].dir)) {
                 return judge_refuse(
                     j,
-                    "shard %s: inbound: decrypt: two entries with the same dir name different "
-                    "directories of keys: put the keys into one, and name it in both",
+                    "shard %s: inbound: decrypt: two entries with the same dir use different key "
+                    "directories. Put all keys in one directory, and use it in both entries",
                     aba_text(s->routing_number, aba));
             }
         }
@@ -287,9 +287,8 @@ static enum sg_err judge_acks(struct judge *j, const struct ack_row *acks, size_
         if (may_be_ack(x->match, acks[from].name)) {
             return judge_refuse(
                 j,
-                "shard %s: inbound: after: what it takes away from the receipt_dir of an endpoint "
-                "could be the bank's word about our files: give it a match that no ack.name "
-                "fits, or set after: keep",
+                "shard %s: inbound: after: this could move or delete the bank's acknowledgments in an "
+                "endpoint's receipt_dir. Set a match that excludes ack.name, or set after: keep",
                 aba_text(x->shard, aba));
         }
     }
@@ -344,8 +343,8 @@ static enum sg_err refuse_names(struct judge *j, const struct name_row *x, const
     char b[ABA_TEXT_SIZE];
     return judge_refuse(
         j,
-        "shards %s and %s send files to the same drop_dir %.*s and could give two of them the same "
-        "name: begin the file_name of both with {routing_number}, or give each a drop_dir of its own",
+        "shards %s and %s share the drop_dir %.*s and could produce the same file name. Start both file_name "
+        "templates with {routing_number}, or give each shard its own drop_dir",
         aba_text(x->shard, a), aba_text(y->shard, b), (int)x->dir.n, (const char *)x->dir.p);
 }
 
@@ -388,11 +387,10 @@ static enum sg_err check_own_names(struct judge *j, const struct shard_settings 
     if (!may_meet) {
         return SG_OK;
     }
-    return judge_refuse(
-        j,
-        "shard %s and its endpoint %.*s: the totals of one file could have the name of another file: "
-        "let totals_file.name end otherwise than file_name, as {file_name}.totals does",
-        aba_text(s->routing_number, aba), (int)s->endpoint.n, (const char *)s->endpoint.p);
+    return judge_refuse(j,
+                        "shard %s, endpoint %.*s: a totals file could get the same name as another file. "
+                        "Give totals_file.name a different ending than file_name, such as {file_name}.totals",
+                        aba_text(s->routing_number, aba), (int)s->endpoint.n, (const char *)s->endpoint.p);
 }
 
 /* Of a shard, or of one of its streams, whose endpoint and file_name are in s then. */

@@ -18,8 +18,10 @@ static enum sg_err check_user(struct judge *j, const struct user_settings *u)
     size_t kind = slash == NULL ? 0 : (size_t)(slash - name) + 1;
     if ((strncmp(name, "user/", kind) != 0 && strncmp(name, "service/", kind) != 0) ||
         !catalog_is_name(span_str(name + kind))) {
-        return judge_refuse(j, "%s: a name has letters, digits, - _ . and begins with a letter or digit",
-                            name);
+        return judge_refuse(
+            j,
+            "%s: a name must start with a letter or digit and contain only letters, digits, '-', '_' and '.'",
+            name);
     }
     for (size_t i = 0; i < u->routing_numbers_count; i++) {
         if (aba_parse(u->routing_numbers[i], &routing_number, &why) != SG_OK) {
@@ -47,7 +49,8 @@ static enum sg_err check_eyes(struct judge *j)
         }
         if ((c->four_eyes & 1u << k) != 0 && count < 2) {
             return judge_refuse(j,
-                                "four_eyes: %s: less than two would have the role %s: nobody could approve",
+                                "four_eyes: %s: fewer than two users would have the role %s, so no one could "
+                                "approve a change",
                                 eyes_class_name((enum eyes_class)k), verb_right_name(needed[k]));
         }
     }
@@ -68,8 +71,9 @@ static enum sg_err check_tokens(struct judge *j)
         }
         if (k == c->users_count) {
             j->line = t->line;
-            return judge_refuse(j, "token %s: there is no %s: add it under users or services",
-                                span_cstr(t->name, id, sizeof id), span_cstr(t->owner, name, sizeof name));
+            return judge_refuse(
+                j, "token %s: its owner %s does not exist. Add the owner under users or services",
+                span_cstr(t->name, id, sizeof id), span_cstr(t->owner, name, sizeof name));
         }
     }
     return SG_OK;
@@ -82,11 +86,10 @@ enum sg_err check_users(struct judge *j)
     enum sg_err err = SG_OK;
 
     if (c->users_count > 0 && j->level < LEVEL_USERS) {
-        return judge_refuse(
-            j,
-            "users and services are of level %u and the cluster stands at level %u: take them out, "
-            "or raise the level first ('shardgate upgrade status')",
-            LEVEL_USERS, j->level);
+        return judge_refuse(j,
+                            "users and services need format version %u, but the cluster is at version %u. "
+                            "Remove them, or finish the upgrade first (see 'shardgate upgrade status')",
+                            LEVEL_USERS, j->level);
     }
     for (size_t i = 0; err == SG_OK && i < c->users_count; i++) {
         const struct user_settings *u = &c->users[i];
@@ -98,9 +101,8 @@ enum sg_err check_users(struct judge *j)
     j->line = 0;
     if (err == SG_OK && !is_governed) {
         return judge_refuse(
-            j,
-            "users: nobody would have the role admin for all routing numbers, and nobody could "
-            "change this again: give it to somebody first, as 'shardgate users add NAME --roles admin' does");
+            j, "users: no one would have the admin role for all routing numbers, so no one could undo this "
+               "change. Add an admin first with 'shardgate users add NAME --roles admin'");
     }
     err = err == SG_OK ? check_tokens(j) : err;
     j->line = 0;

@@ -34,7 +34,7 @@ static enum sg_err version_of(struct rows *rows, enum catalog_kind kind, struct 
         return kind == CATALOG_REMOVED ? SG_OK : version_of(rows, CATALOG_REMOVED, SPAN_NONE, a, out);
     }
     if (err == SG_OK && catalog_row_decode(arena_dup(a, value), a, &row) != SG_OK) {
-        return kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size), "no object of the catalog");
+        return kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size), "invalid catalog object");
     }
     *out = err == SG_OK ? row.version : 0;
     return err;
@@ -47,7 +47,8 @@ static enum sg_err judge_object(struct rows *rows, const struct proposal_setting
     char name[NAME_SIZE_MAX + 1];
     enum sg_err err = version_of(rows, kind, object, a, &version);
     if (err == SG_OK && version > p->base_version) {
-        (void)snprintf(refusal, size, "%s %s was changed since this was proposed: propose it again",
+        (void)snprintf(refusal, size,
+                       "%s %s has changed since this proposal was made. Propose the change again",
                        catalog_kind_name(kind), span_cstr(object, name, sizeof name));
     }
     return err;
@@ -103,15 +104,15 @@ static void judge_decision(const struct catalog_model *m, const struct proposal_
     bool is_own = span_eq(p->by, decision->decided_by) && !FAULT_BUG("own-approval-counts");
 
     if (p->state != PROPOSAL_OPEN) {
-        (void)snprintf(refusal, size, "it was %s already, by %s", proposal_state_name(p->state),
+        (void)snprintf(refusal, size, "the proposal was already %s by %s", proposal_state_name(p->state),
                        span_cstr(p->decided_by, by, sizeof by));
     } else if (now_ms >= p->expires_ms) {
-        (void)snprintf(refusal, size, "nobody decided in time: propose it again");
+        (void)snprintf(refusal, size, "the proposal has expired. Propose the change again");
     } else if (decision->state == PROPOSAL_APPROVED && is_own) {
-        (void)snprintf(refusal, size, "%s has proposed it: somebody else must approve",
+        (void)snprintf(refusal, size, "%s made this proposal, so someone else must approve it",
                        span_cstr(p->by, by, sizeof by));
     } else if (decision->state == PROPOSAL_APPROVED && !is_heard(m, p->by)) {
-        (void)snprintf(refusal, size, "%s, who has proposed it, is let in no more: reject it",
+        (void)snprintf(refusal, size, "%s made this proposal but no longer has access. Reject the proposal",
                        span_cstr(p->by, by, sizeof by));
     }
 }
@@ -154,8 +155,11 @@ enum sg_err catalog_decide(struct rows *rows, const struct catalog_model *m, str
         size_t at = catalog_find(m->proposals, m->proposals_count, sizeof *m->proposals, change->name);
         bool is_there = at < m->proposals_count;
         if (is_there != (decision.state != PROPOSAL_OPEN) || (is_there && c->changes_count > 1)) {
-            (void)snprintf(refusal, refusal_size, "%s",
-                           is_there ? "a decision comes alone, and an id once" : "there is no such proposal");
+            (void)snprintf(
+                refusal, refusal_size, "%s",
+                is_there
+                    ? "a proposal ID cannot be reused, and a decision cannot be combined with other changes"
+                    : "there is no such proposal");
         } else if (is_there) {
             judge_decision(m, &m->proposals[at], &decision, c->time_ms, refusal, refusal_size);
             if (refusal[0] == '\0' && decision.state == PROPOSAL_APPROVED) {

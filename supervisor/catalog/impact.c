@@ -48,7 +48,7 @@ static const char *originator_effect(const struct impact *x, struct span name)
                "transfers hold')";
     }
     return narrows(was->sides, is->sides) || narrows(was->secs, is->secs)
-               ? "is limited in sides or sec, but its accepted payments will still be sent (stop them with "
+               ? "gets stricter sides or sec, but its accepted payments will still be sent (stop them with "
                  "'shardgate transfers cancel')"
                : NULL;
 }
@@ -64,7 +64,7 @@ static void compare_originators(struct impact *x)
         }
     }
     if (count > PENDING_TOLD_MAX) {
-        add(x, arena_printf(x->arena, "%zu originators are affected in all", count));
+        add(x, arena_printf(x->arena, "%zu originators are affected in total", count));
     }
 }
 
@@ -77,13 +77,13 @@ static void compare_windows(struct impact *x)
             is_kept = is_kept || span_eq(x->is->windows[k].name, name);
         }
         if (!is_kept) {
-            add(x,
-                arena_printf(x->arena, "window " SPAN_FMT " is removed, so accepted payments may leave later",
-                             SPAN_ARG(name)));
+            add(x, arena_printf(x->arena,
+                                "window " SPAN_FMT " is removed, so accepted payments may be sent later",
+                                SPAN_ARG(name)));
         }
     }
     if (x->was->every_day && !x->is->every_day) {
-        add(x, "windows now close on banking days only, so accepted payments may leave later");
+        add(x, "windows now close on banking days only, so accepted payments may be sent later");
     }
 }
 
@@ -137,12 +137,12 @@ static void compare_calendars(struct impact *x)
     }
     if (count > 0) {
         add(x, arena_printf(x->arena,
-                            "the calendar closes %s%s in whole or in part, so accepted payments that are due "
-                            "then may leave later",
+                            "the calendar skips some or all windows on %s%s, so accepted payments that are "
+                            "due then may be sent later",
                             day_text(first, text), count > 1 ? " and other days" : ""));
     }
     if (is.federal_reserve && !was.federal_reserve) {
-        add(x, "the calendar now closes on Federal Reserve holidays, so accepted payments may leave later");
+        add(x, "the calendar now observes Federal Reserve holidays, so accepted payments may be sent later");
     }
 }
 
@@ -174,8 +174,8 @@ void catalog_warn_of_impact(const struct catalog_model *m, const struct cluster_
                            .arena = a,
                            .text = BYTES_NONE};
         if (catalog_stops_uploads(x.was, x.is)) {
-            add(&x, "a stream gets upload: never, so the accepted payments that it takes will never be sent "
-                    "to the bank");
+            add(&x,
+                "a stream is set to upload: never, so its accepted payments will never be sent to the bank");
         }
         compare_originators(&x);
         compare_windows(&x);
@@ -190,6 +190,6 @@ void catalog_warn_of_impact(const struct catalog_model *m, const struct cluster_
     }
     if (count > PENDING_TOLD_MAX) {
         catalog_warn(out, a,
-                     arena_printf(a, "this change affects accepted payments in %zu shards in all", count));
+                     arena_printf(a, "this change affects accepted payments in %zu shards in total", count));
     }
 }

@@ -200,7 +200,7 @@ static enum sg_err load_kind(struct catalog_model *m, struct rows *rows, enum ca
         }
         if (err != SG_OK || !span_eq(object_name(m, kind, i, aba), span_of(key.p + 1, key.n - 1))) {
             /* It passed the checksum and was checked when written. */
-            err = kv_corrupt(rows->kv, KV_STATE, c.key, "no object of the catalog");
+            err = kv_corrupt(rows->kv, KV_STATE, c.key, "invalid catalog object");
             break;
         }
         i++;
@@ -494,29 +494,27 @@ static enum sg_err load_level(struct catalog_model *m, struct rows *rows)
     }
     if (catalog_row_decode(arena_dup(&m->arena, value), &m->arena, &row) != SG_OK ||
         level_settings_decode(row.encoded, &m->arena, &m->level) != SG_OK) {
-        return kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size), "no object of the catalog");
+        return kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size), "invalid catalog object");
     }
     return m->level.level <= rows->level_max ? SG_OK : catalog_newer(rows, m->level.level, m->level.program);
 }
 
 enum sg_err catalog_newer(const struct rows *rows, uint32_t level, struct span program)
 {
-    char needed[NAME_SIZE_MAX + 32] = "a later program";
+    char needed[NAME_SIZE_MAX + 32] = "a newer release";
     char name[NAME_SIZE_MAX + 1];
     if (program.n > 0) {
         (void)snprintf(needed, sizeof needed, "shardgated %s or later",
                        span_cstr(program, name, sizeof name));
     }
     if (level == 0) {
-        return kv_newer(
-            "an entry of the catalog's log needs %s; this program speaks levels %u to %u. Nothing is "
-            "damaged: start that program on this node, it goes on from here",
-            needed, LEVEL_MIN, rows->level_max);
+        return kv_newer("an entry in the catalog's log needs %s; this release supports format versions %u to "
+                        "%u. No data is damaged. Upgrade this node, and it will resume from here",
+                        needed, LEVEL_MIN, rows->level_max);
     }
-    return kv_newer(
-        "the catalog goes on at level %u, which needs %s; this program speaks levels %u to %u. Nothing "
-        "is damaged: start that program on this node, it goes on from here",
-        level, needed, LEVEL_MIN, rows->level_max);
+    return kv_newer("the catalog is at format version %u, which needs %s; this release supports format "
+                    "versions %u to %u. No data is damaged. Upgrade this node, and it will resume from here",
+                    level, needed, LEVEL_MIN, rows->level_max);
 }
 
 enum sg_err catalog_model_load(struct catalog_model *m, struct rows *rows)

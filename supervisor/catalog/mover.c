@@ -95,7 +95,8 @@ enum sg_err mover_make_room(struct mover *p)
     }
     if (oldest == NULL) {
         return mover_refuse(p, SG_BUSY,
-                            "%d operations are under way, and no more can be: 'shardgate op list'",
+                            "%d operations are in progress, which is the limit. Wait for one to finish (see "
+                            "'shardgate op list')",
                             OPERATIONS_MAX);
     }
     mover_change(p, CATALOG_OPERATION, oldest->name, SPAN_NONE);

@@ -27,19 +27,20 @@ static enum sg_err judge_address(struct mover *p, struct span node, struct span 
     for (size_t k = 0; k < 2; k++) {
         if (!is_address(both[k], k == 0)) {
             return mover_refuse(p, SG_INVALID,
-                                "%.*s: an address as tcp://HOST:PORT or ipc:///PATH is expected",
+                                "%.*s: expected an address such as tcp://HOST:PORT or ipc:///PATH",
                                 NAMED(both[k]));
         }
         for (size_t i = 0; i < p->m->nodes_count; i++) {
             const struct node_settings *n = &p->m->nodes[i];
             if (!span_eq(n->name, node) && (span_eq(n->peer, both[k]) || span_eq(n->client, both[k]))) {
-                return mover_refuse(p, SG_INVALID, "%.*s is the address of node %.*s", NAMED(both[k]),
+                return mover_refuse(p, SG_INVALID, "%.*s is already the address of node %.*s", NAMED(both[k]),
                                     NAMED(n->name));
             }
         }
     }
     return span_eq(peer, client)
-               ? mover_refuse(p, SG_INVALID, "%.*s: nodes and clients need an address each", NAMED(peer))
+               ? mover_refuse(p, SG_INVALID, "%.*s: the peer address and the client address must differ",
+                              NAMED(peer))
                : SG_OK;
 }
 
@@ -51,15 +52,14 @@ enum sg_err catalog_plan_address(const struct catalog_model *m, struct span node
     const struct node_settings *known = catalog_node_named(m, node);
     mover_begin(&p, 1);
     if (m->level.level < LEVEL_MOVES) {
-        return mover_refuse(
-            &p, SG_REFUSED,
-            "the catalog keeps addresses from level %u on, and the cluster stands at level %u: "
-            "'shardgate upgrade status'",
-            LEVEL_MOVES, m->level.level);
+        return mover_refuse(&p, SG_REFUSED,
+                            "changing a node's address needs format version %u, but the cluster is at "
+                            "version %u. Finish the upgrade first (see 'shardgate upgrade status')",
+                            LEVEL_MOVES, m->level.level);
     }
     if (known == NULL) {
-        return mover_refuse(&p, SG_NOTFOUND, "there is no node %.*s: 'shardgate nodes list' shows them",
-                            NAMED(node));
+        return mover_refuse(&p, SG_NOTFOUND,
+                            "there is no node %.*s. List the nodes with 'shardgate nodes list'", NAMED(node));
     }
     struct node_settings n = *known;
     n.peer = peer;
@@ -117,7 +117,8 @@ enum sg_err mover_plan_join(struct mover *p, const struct catalog_wish *w, struc
     bool is_later;
     leaves = leaves == NULL ? same : leaves; /* Without a node it has been called off. */
     if (leaves != NULL && (known == NULL || known->stage == NODE_LEAVES)) {
-        return mover_refuse(p, SG_REFUSED, "node %.*s is on its way out: 'shardgate op wait %.*s' first",
+        return mover_refuse(p, SG_REFUSED,
+                            "node %.*s is being removed. Wait for that with 'shardgate op wait %.*s'",
                             NAMED(w->to), NAMED(leaves->name));
     }
     if (known != NULL && span_eq(known->peer, w->peer) && span_eq(known->client, w->client)) {
@@ -126,17 +127,20 @@ enum sg_err mover_plan_join(struct mover *p, const struct catalog_wish *w, struc
     }
     if (known != NULL) {
         return mover_refuse(p, SG_REFUSED,
-                            "there is a node %.*s already: 'shardgate nodes set-address' changes where it is",
+                            "node %.*s already exists. To change its address, run 'shardgate nodes "
+                            "set-address NODE --address ADDRESS'",
                             NAMED(w->to));
     }
     if (!catalog_is_name(w->to) || (w->zone.n > 0 && !catalog_is_name(w->zone))) {
         return mover_refuse(p, SG_INVALID,
-                            "%.*s: a name has 1 to %d of A-Z a-z 0-9 - _ . and begins with a letter or digit",
+                            "%.*s: a name must have 1 to %d letters, digits, '-', '_' or '.', and start with "
+                            "a letter or digit",
                             NAMED(catalog_is_name(w->to) ? w->zone : w->to), NAME_SIZE_MAX);
     }
     if (m->nodes_count >= NODES_AT_ONCE_MAX) {
         return mover_refuse(p, SG_REFUSED,
-                            "the cluster has %zu nodes, and no more are allowed: remove one first",
+                            "the cluster has %zu nodes, which is the limit. Remove one first with 'shardgate "
+                            "nodes remove NODE'",
                             m->nodes_count);
     }
     size_t standbys = 0;
@@ -145,7 +149,8 @@ enum sg_err mover_plan_join(struct mover *p, const struct catalog_wish *w, struc
     }
     if (w->is_standby && standbys >= STANDBYS_MAX) {
         return mover_refuse(p, SG_REFUSED,
-                            "the cluster has %zu standby nodes, and no more are allowed: remove one first",
+                            "the cluster has %zu standby nodes, which is the limit. Remove one first with "
+                            "'shardgate nodes remove NODE'",
                             standbys);
     }
     struct node_settings n = {.id = id_for(m, w->to, &is_later),
@@ -159,11 +164,10 @@ enum sg_err mover_plan_join(struct mover *p, const struct catalog_wish *w, struc
                               .moved = m->version,
                               .staged = m->version};
     if (n.id == 0) {
-        return mover_refuse(
-            p, SG_REFUSED,
-            "the cluster has had %d nodes in its life, and no more names are allowed: give the "
-            "new machine the name of a node that was removed",
-            NODE_ID_JOINS - 1);
+        return mover_refuse(p, SG_REFUSED,
+                            "the cluster has used %d node names, which is its lifetime limit. Give the new "
+                            "node the name of a removed node",
+                            NODE_ID_JOINS - 1);
     }
     n.is_later = is_later;
     enum sg_err err = judge_address(p, w->to, w->peer, w->client);
@@ -216,16 +220,15 @@ static enum sg_err judge_leave(struct mover *p, struct span node)
     }
     if (stay < REPLICAS_USUAL) {
         return mover_refuse(p, SG_REFUSED,
-                            "without node %.*s the cluster has %zu nodes, and would stand no failure: "
-                            "'shardgate nodes add' another one first",
-                            NAMED(node), stay);
+                            "cannot remove %.*s: %zu node%s cannot tolerate a failure. Add a node first with "
+                            "'shardgate nodes add NODE --address ADDRESS'",
+                            NAMED(node), stay, stay == 1 ? "" : "s");
     }
     if (founders == 0) {
-        return mover_refuse(
-            p, SG_REFUSED,
-            "node %.*s is the last of those that the files of all nodes name under nodes:, and "
-            "nobody new would find the cluster without it",
-            NAMED(node));
+        return mover_refuse(p, SG_REFUSED,
+                            "cannot remove %.*s: it is the last initial member (listed under nodes: in every "
+                            "node file), and new nodes need one to find the cluster",
+                            NAMED(node));
     }
     for (size_t i = 0; i < m->cluster.shards_count; i++) {
         const struct shard_settings *s = &m->cluster.shards[i];
@@ -233,9 +236,8 @@ static enum sg_err judge_leave(struct mover *p, struct span node)
         if (mover_place_of(s, node) < s->replicas_count && next_home(m, s, node, NULL) == NULL) {
             return mover_refuse(
                 p, SG_REFUSED,
-                "shard %s has %zu replicas, one of them on node %.*s, and every other node holds "
-                "one already: 'shardgate nodes add' another node first, or 'shardgate replica "
-                "remove %s %.*s'",
+                "shard %s has %zu replicas, and the one on node %.*s has no other node to move to. Add a "
+                "node first with 'shardgate nodes add', or run 'shardgate replica remove %s %.*s'",
                 aba_text(s->routing_number, aba), s->replicas_count, NAMED(node), aba, NAMED(node));
         }
     }
@@ -258,7 +260,8 @@ enum sg_err mover_plan_leave(struct mover *p, const struct catalog_wish *w, stru
         }
     }
     if (known == NULL) {
-        return mover_refuse(p, SG_NOTFOUND, "there is no node %.*s: 'shardgate nodes list' shows them",
+        return mover_refuse(p, SG_NOTFOUND,
+                            "there is no node %.*s. List the nodes with 'shardgate nodes list'",
                             NAMED(w->from));
     }
     /* It has come, or come back, and may be lost before it had all: that never ends by itself then, nor can it be called
@@ -272,8 +275,8 @@ enum sg_err mover_plan_leave(struct mover *p, const struct catalog_wish *w, stru
         bool is_arrival = comes != NULL && other->kind != OPERATION_LEAVE;
         if (operation_is_open(other) && operation_is_of_node(other->kind) && !is_arrival) {
             return mover_refuse(p, SG_REFUSED,
-                                "%s of %.*s is under way: 'shardgate op wait %.*s', or 'shardgate op cancel "
-                                "%.*s', first",
+                                "'%s' of %.*s is in progress. First run 'shardgate op wait %.*s' or "
+                                "'shardgate op cancel %.*s'",
                                 operation_kind_name(other->kind),
                                 NAMED(other->to.n > 0 ? other->to : other->from), NAMED(other->name),
                                 NAMED(other->name));
@@ -406,8 +409,8 @@ enum sg_err mover_undo_node(struct mover *p, const struct operation_settings *o)
     const struct node_settings *node = catalog_node_named(p->m, o->kind == OPERATION_LEAVE ? o->from : o->to);
     if (node == NULL) {
         return mover_refuse(p, SG_REFUSED,
-                            "node %.*s is no node any more: 'shardgate nodes add' takes it in again, with an "
-                            "empty data directory",
+                            "node %.*s has already been removed. To add it again, start it with an empty "
+                            "data directory and run 'shardgate nodes add NODE --address ADDRESS'",
                             NAMED(o->from));
     }
     if (o->kind == OPERATION_LEAVE) {
@@ -421,13 +424,12 @@ enum sg_err mover_undo_node(struct mover *p, const struct operation_settings *o)
         return o->kind == OPERATION_JOIN
                    ? mover_refuse(
                          p, SG_REFUSED,
-                         "node %.*s has come already: 'shardgate nodes remove %.*s' takes it out again",
+                         "node %.*s has already joined. To remove it, run 'shardgate nodes remove %.*s'",
                          NAMED(o->to), NAMED(o->to))
-                   : mover_refuse(
-                         p, SG_REFUSED,
-                         "node %.*s has its new data directory already, and the old one must not come "
-                         "back: 'shardgate op wait %.*s'",
-                         NAMED(o->to), NAMED(o->name));
+                   : mover_refuse(p, SG_REFUSED,
+                                  "node %.*s already uses its new data directory, and the old one must not "
+                                  "be used again. Wait with 'shardgate op wait %.*s'",
+                                  NAMED(o->to), NAMED(o->name));
     }
     if (o->kind == OPERATION_JOIN) {
         forget(p, node);

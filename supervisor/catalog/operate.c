@@ -16,11 +16,10 @@ enum sg_err catalog_plan_operation(const struct catalog_model *m, const struct c
     mover_begin(&p, MOVER_CHANGES);
     *name = SPAN_NONE;
     if (m->level.level < LEVEL_MOVES) {
-        return mover_refuse(
-            &p, SG_REFUSED,
-            "replicas move from level %u on, and the cluster stands at level %u: 'shardgate upgrade "
-            "status'",
-            LEVEL_MOVES, m->level.level);
+        return mover_refuse(&p, SG_REFUSED,
+                            "changing replicas or nodes needs format version %u, but the cluster is at "
+                            "version %u. Finish the upgrade first (see 'shardgate upgrade status')",
+                            LEVEL_MOVES, m->level.level);
     }
     switch (w->kind) {
     case OPERATION_REPLACE:
@@ -39,7 +38,7 @@ enum sg_err catalog_plan_operation(const struct catalog_model *m, const struct c
         break;
     case OPERATION_RESTORE: /* catalog_plan_restore() */
     case OPERATION_KINDS:
-        err = mover_refuse(&p, SG_INVALID, "this is no operation on replicas or nodes");
+        err = mover_refuse(&p, SG_INVALID, "this is not a replica or node operation");
         break;
     }
     if (err != SG_OK) {
@@ -57,7 +56,8 @@ enum sg_err catalog_plan_cancel(const struct catalog_model *m, struct span name,
     size_t at = catalog_find(m->operations, m->operations_count, sizeof *m->operations, name);
     mover_begin(&p, MOVER_CHANGES);
     if (at == m->operations_count) {
-        return mover_refuse(&p, SG_NOTFOUND, "there is no operation %.*s: 'shardgate op list' shows them",
+        return mover_refuse(&p, SG_NOTFOUND,
+                            "there is no operation %.*s. List the operations with 'shardgate op list'",
                             NAMED(name));
     }
     struct operation_settings o = m->operations[at];
@@ -66,7 +66,7 @@ enum sg_err catalog_plan_cancel(const struct catalog_model *m, struct span name,
     }
     if (o.state == OPERATION_DONE) {
         return mover_refuse(&p, SG_REFUSED,
-                            "operation %.*s is done: what it did takes an operation of its own to undo",
+                            "operation %.*s has already finished. To undo it, start a new operation",
                             NAMED(name));
     }
     if (operation_is_of_node(o.kind)) {

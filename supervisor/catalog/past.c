@@ -120,7 +120,7 @@ enum sg_err catalog_past_note(struct rows *rows, uint64_t index, const struct ca
         if (before[i].n > 0 && catalog_row_decode(span_bytes(&before[i]), &a, &row) != SG_OK) {
             uint8_t key[CATALOG_KEY_SIZE_MAX];
             size_t key_size = catalog_row_key(c->changes[i].kind, c->changes[i].name, key);
-            err = kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size), "no object of the catalog");
+            err = kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size), "invalid catalog object");
         }
         p.before[p.before_count++] = (struct catalog_change){
             .kind = c->changes[i].kind, .name = c->changes[i].name, .encoded = row.encoded};
@@ -286,8 +286,8 @@ static void compare(const struct catalog_model *m, size_t older, size_t newer, b
 static enum sg_err no_version(uint64_t version, char *why, size_t why_size)
 {
     (void)snprintf(why, why_size,
-                   "there is no version %" PRIu64 " of the configuration, or not any more: 'shardgate config "
-                   "history' lists them",
+                   "configuration version %" PRIu64
+                   " does not exist or is no longer kept. List the versions with 'shardgate config history'",
                    version);
     return SG_NOTFOUND;
 }
@@ -476,27 +476,23 @@ enum sg_err catalog_plan_rollback(const struct catalog_model *m, uint64_t versio
     }
     enum sg_err err = catalog_plan(m, &then, a, out, why, why_size);
     if (err == SG_OK && later_count > 0) {
-        catalog_warn(
-            out, a,
-            arena_printf(a,
-                         "what came later stays (%zu, the first is %.*s): nothing uses it that did not then",
-                         later_count, (int)(later.n - 2), (const char *)later.p + 2));
+        catalog_warn(out, a,
+                     arena_printf(a,
+                                  "objects added after that version are kept (%zu in total, starting with "
+                                  "%.*s), but the restored settings do not use them",
+                                  later_count, (int)(later.n - 2), (const char *)later.p + 2));
     }
     if (err == SG_OK && retired.n != 0) {
         char aba[ABA_TEXT_SIZE];
-        catalog_warn(
-            out, a,
-            arena_printf(
-                a,
-                "what was retired since stays so, as shard %s: 'shardgate shards create' lets one take "
-                "payments again",
-                aba_text(retired, aba)));
+        catalog_warn(out, a,
+                     arena_printf(a,
+                                  "shards retired after that version stay retired, such as %s. Reopen one "
+                                  "with 'shardgate shards create'",
+                                  aba_text(retired, aba)));
     }
     if (err == SG_OK && is_about_people) {
-        catalog_warn(
-            out, a,
-            "users, services and tokens stay as they are: who was shut out is not let in again by going "
-            "back");
+        catalog_warn(out, a,
+                     "users, services and tokens are not rolled back, so revoked access stays revoked");
     }
     return err;
 }

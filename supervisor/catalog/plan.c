@@ -126,9 +126,10 @@ static void warn_of_clear(struct planner *p)
             catalog_find(have->endpoints, have->endpoints_count, sizeof *have->endpoints, after->name);
         if (at < have->endpoints_count && have->endpoints[at].gpg.encrypt_to_count > 0 &&
             after->gpg.encrypt_to_count == 0) {
-            out->warnings[out->warnings_count++] = span_str(
-                arena_printf(p->a, "endpoint %.*s has gpg no more: the next files go to the bank in clear",
-                             (int)after->name.n, (const char *)after->name.p));
+            out->warnings[out->warnings_count++] = span_str(arena_printf(
+                p->a,
+                "endpoint %.*s no longer has gpg, so future files go to the bank without OpenPGP encryption",
+                (int)after->name.n, (const char *)after->name.p));
         }
     }
 }
@@ -165,13 +166,13 @@ static void warn_of_zones(struct planner *p, const struct shard_settings *s)
         const struct node_settings *other =
             node == NULL ? NULL : catalog_zone_neighbour(p->m, node, s->replicas, s->replicas_count);
         if (other != NULL) {
-            out->warnings[out->warnings_count++] = span_str(arena_printf(
-                p->a,
-                "shard %s has replicas on %.*s and %.*s, which are both in zone %.*s and may fail together: "
-                "leave replicas: out, and they are spread over the zones",
-                aba_text(s->routing_number, aba), (int)node->name.n, (const char *)node->name.p,
-                (int)other->name.n, (const char *)other->name.p, (int)node->zone.n,
-                (const char *)node->zone.p));
+            out->warnings[out->warnings_count++] = span_str(
+                arena_printf(p->a,
+                             "shard %s has replicas on %.*s and %.*s, which are both in zone %.*s and may "
+                             "fail together. Omit replicas: to spread them over the zones automatically",
+                             aba_text(s->routing_number, aba), (int)node->name.n, (const char *)node->name.p,
+                             (int)other->name.n, (const char *)other->name.p, (int)node->zone.n,
+                             (const char *)node->zone.p));
             return; /* One line a shard. */
         }
     }
@@ -198,15 +199,15 @@ static void warn_of_retiring(struct planner *p, const struct shard_settings *bef
         p->out->retiring_count++;
         p->out->warnings[p->out->warnings_count++] = span_str(arena_printf(
             p->a,
-            "shard %s takes no new payments from then on; those that are pending still go to the bank with "
-            "its next windows, and what is there stays for its retention: 'shardgate shards show %s'",
+            "shard %s will accept no new payments. Its pending payments still go to the bank in its next "
+            "windows, and its data is kept for the retention period. See 'shardgate shards show %s'",
             aba_text(after->routing_number, aba), aba));
     } else if (before->retired && !after->retired) { /* By a file of before, perhaps. */
-        p->out->warnings[p->out->warnings_count++] = span_str(arena_printf(
-            p->a,
-            "shard %s was retired and takes payments again from then on: a file in which it stays "
-            "retired says 'retired: true'",
-            aba_text(after->routing_number, aba)));
+        p->out->warnings[p->out->warnings_count++] =
+            span_str(arena_printf(p->a,
+                                  "shard %s was retired and will accept payments again. To keep it retired, "
+                                  "set 'retired: true' in the file",
+                                  aba_text(after->routing_number, aba)));
     }
 }
 
@@ -228,8 +229,8 @@ static void warn_of_left_behind(struct planner *p, const struct shard_settings *
         if (k == after->originators_count) {
             out->warnings[out->warnings_count++] = span_str(arena_printf(
                 p->a,
-                "shard %s takes no more payments of originator %.*s: those that are pending go into no file "
-                "any more; send them first with 'shardgate windows close %s', or cancel them",
+                "shard %s will no longer accept payments from originator %.*s, whose pending payments will "
+                "not be sent. Send them first with 'shardgate windows close %s', or cancel them",
                 aba, (int)name.n, (const char *)name.p, aba));
             return; /* One line a shard. */
         }
@@ -239,18 +240,18 @@ static void warn_of_left_behind(struct planner *p, const struct shard_settings *
         if (stream_find(after, name) == NULL) {
             out->warnings[out->warnings_count++] = span_str(arena_printf(
                 p->a,
-                "shard %s has no stream %.*s any more: its pending payments go with the streams that take "
-                "them now; files that are made already go where they were to go",
+                "shard %s will no longer have stream %.*s. Its pending payments move to the streams that now "
+                "match them. Files that are already built keep their destination",
                 aba, (int)name.n, (const char *)name.p));
             return;
         }
     }
     if (after->max_file_cents.n < before->max_file_cents.n) {
-        out->warnings[out->warnings_count++] = span_str(arena_printf(
-            p->a,
-            "shard %s has a lower limits.max_file_cents: a pending payment above it goes into no "
-            "file any more; send it first with 'shardgate windows close %s', or cancel it",
-            aba, aba));
+        out->warnings[out->warnings_count++] = span_str(
+            arena_printf(p->a,
+                         "shard %s gets a lower limits.max_file_cents, so a pending payment above it will "
+                         "not be sent. Send it first with 'shardgate windows close %s', or cancel it",
+                         aba, aba));
     }
 }
 
@@ -291,11 +292,10 @@ static bool can_begin(const struct planner *p, const struct shard_settings *s)
     if (s->line > 0) {
         (void)snprintf(line, sizeof line, "line %u: ", s->line);
     }
-    (void)snprintf(
-        p->why, p->why_size,
-        "%sshard %s: replicas: %zu of the %zu nodes have not come yet, and without them there is no "
-        "majority: name others, or wait for them ('shardgate op list')",
-        line, aba_text(s->routing_number, aba), gone, s->replicas_count);
+    (void)snprintf(p->why, p->why_size,
+                   "%sshard %s: replicas: %zu of the %zu nodes have not joined yet, so the shard would have "
+                   "no quorum. Choose other nodes, or wait for them (see 'shardgate op list')",
+                   line, aba_text(s->routing_number, aba), gone, s->replicas_count);
     return false;
 }
 
@@ -332,11 +332,11 @@ static enum sg_err merge_shard(struct planner *p, struct shard_settings *all, si
         memcpy(s.replicas, all[at].replicas, sizeof s.replicas);
         s.replicas_count = all[at].replicas_count;
     } else if (known != NULL && !same_replicas(&s, &all[at])) {
-        (void)snprintf(p->why, p->why_size,
-                       "shard %s: its replicas would change: leave replicas: as it is ('shardgate config "
-                       "export' shows it); "
-                       "'shardgate replica move %s --from NODE --to NODE' moves one while traffic runs",
-                       aba_text(s.routing_number, aba), aba);
+        (void)snprintf(
+            p->why, p->why_size,
+            "shard %s: apply cannot change replicas. Keep replicas: as 'shardgate config export' shows it, "
+            "and move a replica without downtime with 'shardgate replica move %s --from NODE --to NODE'",
+            aba_text(s.routing_number, aba), aba);
         return SG_REFUSED;
     }
     if (!has_good_names(p, known == NULL ? NULL : &all[at], &s) || (known == NULL && !can_begin(p, &s))) {
@@ -389,12 +389,12 @@ static void warn_of_retention(struct planner *p)
     uint32_t after = p->wanted->retention_days;
     bool waits = (p->wanted->exported != EXPORT_UNSET ? p->wanted : &p->m->cluster)->exported != EXPORT_NONE;
     if (after != 0 && after < before) {
-        p->out->warnings[p->out->warnings_count++] = span_str(arena_printf(
-            p->a,
-            "retention becomes %ud and was %ud: files that went to the banks longer ago, their payments and "
-            "events are removed from every node within the hour%s, and nothing brings them back; a node's "
-            "audit_dir keeps its copies",
-            after, before, waits ? ", as soon as they are exported" : ""));
+        p->out->warnings[p->out->warnings_count++] =
+            span_str(arena_printf(p->a,
+                                  "retention is shortened to %ud from %ud. Files sent longer ago than that, "
+                                  "with their payments and events, will be permanently deleted from every "
+                                  "node within the hour%s. Copies in a node's audit_dir are kept",
+                                  after, before, waits ? " once they are archived" : ""));
     }
 }
 
@@ -473,12 +473,12 @@ static void warn_of_shared_origins(struct planner *p)
     for (size_t i = 0; i < p->merged.shards_count && out->changes_count > 0; i++) {
         const struct shard_settings *s = &p->merged.shards[i];
         if (turns[i].turn == ORIGIN_TURNS_MAX) { /* Once an origin. */
-            out->warnings[out->warnings_count++] = span_str(arena_printf(
-                p->a,
-                "%u shards have the immediate origin %.*s: files that two of them make in the same minute "
-                "may be taken for one by an operator; at most %d are kept apart: ask the banks for other "
-                "origins, or let the windows close at other times",
-                turns[i].turns, (int)s->origin.n, (const char *)s->origin.p, ORIGIN_TURNS_MAX));
+            out->warnings[out->warnings_count++] = span_str(
+                arena_printf(p->a,
+                             "%u shards share the immediate origin %.*s, so an ACH operator may treat files "
+                             "built in the same minute as duplicates. Shardgate can keep at most %d such "
+                             "shards apart. Ask the banks for different origins, or use different cutoffs",
+                             turns[i].turns, (int)s->origin.n, (const char *)s->origin.p, ORIGIN_TURNS_MAX));
         }
     }
 }
@@ -506,12 +506,12 @@ static void warn_of_no_window(struct planner *p, const struct calendar_settings 
     for (size_t i = 0; i < c->exceptions_count; i++) {
         const struct window_exception *e = &c->exceptions[i];
         if (!has_window(&p->merged, c->name, e->window)) {
-            out->warnings[out->warnings_count++] = span_str(arena_printf(
-                p->a,
-                "calendar %.*s: exceptions: %s: no shard with this calendar has a window %.*s: nothing "
-                "closes at another time by it",
-                (int)c->name.n, (const char *)c->name.p, day_text(e->day, text), (int)e->window.n,
-                (const char *)e->window.p));
+            out->warnings[out->warnings_count++] =
+                span_str(arena_printf(p->a,
+                                      "calendar %.*s: exceptions: %s: no shard with this calendar has a "
+                                      "window named %.*s, so the exception has no effect",
+                                      (int)c->name.n, (const char *)c->name.p, day_text(e->day, text),
+                                      (int)e->window.n, (const char *)e->window.p));
             return; /* One line a calendar. */
         }
     }
@@ -565,17 +565,16 @@ enum sg_err catalog_plan(const struct catalog_model *m, const struct cluster_set
                                     (m->cluster.shards_count + wanted->shards_count) / ORIGIN_TURNS_MAX + 1,
                                 sizeof *out->warnings)};
     if (wanted->unknown_routing_number > UNKNOWN_REFUSE && !catalog_has_template(m, wanted)) {
-        (void)snprintf(
-            why, why_size,
-            "defaults: unknown_routing_number: new ones are made like another one: name that under template, "
-            "like 'template: \"231380104\"'");
+        (void)snprintf(why, why_size,
+                       "defaults: unknown_routing_number: new shards need an existing shard to copy. Set "
+                       "template, such as 'template: \"231380104\"'");
         return SG_INVALID;
     }
     const char *newer = newer_key(wanted);
     if (newer != NULL && m->level.level < LEVEL_CATALOG) {
         (void)snprintf(why, why_size,
-                       "%s: is of level %u and the cluster stands at level %u: take "
-                       "it out, or raise the level first ('shardgate upgrade status')",
+                       "%s needs format version %u, but the cluster is at version %u. Remove it, or finish "
+                       "the upgrade first (see 'shardgate upgrade status')",
                        newer, LEVEL_CATALOG, m->level.level);
         return SG_INVALID;
     }

@@ -42,7 +42,7 @@ enum sg_err catalog_plan_removal(const struct catalog_model *m, enum catalog_kin
                 : catalog_find(c->tokens, c->tokens_count, sizeof *c->tokens, name) == c->tokens_count) {
         char meant[CATALOG_MEANT_SIZE];
         (void)snprintf(
-            why, why_size, "there is no %s %s%s: 'shardgate %s list' shows them", catalog_kind_name(kind),
+            why, why_size, "there is no %s %s%s. List them with 'shardgate %s list'", catalog_kind_name(kind),
             span_cstr(name, text, sizeof text),
             catalog_meant(c->users, is_user ? c->users_count : 0, sizeof *c->users, 0, name, meant),
             is_user ? "users" : "tokens");
@@ -59,8 +59,8 @@ enum sg_err catalog_plan_removal(const struct catalog_model *m, enum catalog_kin
     struct cluster_settings left = without(m, out, a);
     if (left.users_count == 0) {
         (void)snprintf(why, why_size,
-                       "%s is the last one: without users and services everybody with a certificate may do "
-                       "everything; add another admin first",
+                       "cannot remove %s, the last user or service: anyone with a certificate would then "
+                       "have full access. Add another admin first",
                        span_cstr(name, text, sizeof text));
         return SG_INVALID;
     }

@@ -6,7 +6,7 @@
 static enum sg_err no_node(struct mover *p, struct span name)
 {
     char meant[CATALOG_MEANT_SIZE];
-    return mover_refuse(p, SG_NOTFOUND, "there is no node %.*s%s: 'shardgate nodes list' shows them",
+    return mover_refuse(p, SG_NOTFOUND, "there is no node %.*s%s. List the nodes with 'shardgate nodes list'",
                         NAMED(name), catalog_meant_node(p->m, name, meant));
 }
 
@@ -41,9 +41,10 @@ static enum sg_err judge_zone(struct mover *p, const struct catalog_wish *w, con
         return SG_OK; /* There are not enough zones. */
     }
     return mover_refuse(
-        p, SG_REFUSED, "zone %.*s would have two replicas of shard %s, on %.*s and %.*s: %s %.*s, or --force",
+        p, SG_REFUSED,
+        "zone %.*s would have two replicas of shard %s, on %.*s and %.*s. %s %.*s, or use --force",
         NAMED(to->zone), aba, NAMED(neighbour->name), NAMED(to->name),
-        span_eq(better->name, w->from) ? "leave it on" : "take node", NAMED(better->name));
+        span_eq(better->name, w->from) ? "Leave the replica on" : "Choose node", NAMED(better->name));
 }
 
 static enum sg_err judge_nodes(struct mover *p, const struct catalog_wish *w, const struct shard_settings *s,
@@ -56,39 +57,39 @@ static enum sg_err judge_nodes(struct mover *p, const struct catalog_wish *w, co
         return no_node(p, w->to);
     }
     if (w->from.n > 0 && mover_place_of(s, w->from) == count) {
-        return mover_refuse(p, SG_INVALID,
-                            "node %.*s holds no replica of shard %s: 'shardgate replica list %s'",
-                            NAMED(w->from), aba, aba);
+        return mover_refuse(
+            p, SG_INVALID,
+            "node %.*s has no replica of shard %s. List the replicas with 'shardgate replica list %s'",
+            NAMED(w->from), aba, aba);
     }
     if (to != NULL && (catalog_is_gone(to) || to->stage == NODE_LEAVES)) {
-        return mover_refuse(p, SG_REFUSED, "node %.*s is being %s: wait for that ('shardgate op list')",
+        return mover_refuse(p, SG_REFUSED,
+                            "node %.*s is being %s. Wait for that to finish (see 'shardgate op list')",
                             NAMED(w->to),
                             to->stage == NODE_LEAVES  ? "removed"
                             : to->stage == NODE_JOINS ? "added"
                                                       : "replaced");
     }
     if (to != NULL && to->is_standby) {
-        return mover_refuse(
-            p, SG_REFUSED,
-            "node %.*s is a standby: it follows every routing number already, and votes in none",
-            NAMED(w->to));
+        return mover_refuse(p, SG_REFUSED,
+                            "node %.*s is a standby, which already copies every shard and cannot vote",
+                            NAMED(w->to));
     }
     if (w->kind == OPERATION_ADD && count == REPLICAS_MAX) {
-        return mover_refuse(p, SG_REFUSED,
-                            "shard %s has %zu replicas, and no more are allowed: move one instead", aba,
-                            count);
+        return mover_refuse(p, SG_REFUSED, "shard %s has %zu replicas, which is the limit. Move one instead",
+                            aba, count);
     }
     if (w->kind == OPERATION_REMOVE && count <= REPLICAS_MIN) {
-        return mover_refuse(
-            p, SG_REFUSED,
-            "shard %s has %zu replicas, and a group has %d at least: 'shardgate replica add %s NODE' "
-            "first",
-            aba, count, REPLICAS_MIN, aba);
+        return mover_refuse(p, SG_REFUSED,
+                            "shard %s has %zu replicas, and the minimum is %d. Add one first with 'shardgate "
+                            "replica add %s NODE'",
+                            aba, count, REPLICAS_MIN, aba);
     }
     if (w->kind == OPERATION_REMOVE && (count - 2) / 2 < (count - 1) / 2 && !w->is_forced) {
         return mover_refuse(p, SG_REFUSED,
-                            "without it shard %s goes on after the failure of %zu nodes, and of %zu with it: "
-                            "'shardgate replica move' keeps their number; --force removes it all the same",
+                            "removing this replica would lower the number of node failures that shard %s "
+                            "tolerates to %zu from %zu. Use 'shardgate replica move' to keep the replica "
+                            "count, or --force to remove it anyway",
                             aba, (count - 2) / 2, (count - 1) / 2);
     }
     return w->is_forced || to == NULL ? SG_OK : judge_zone(p, w, s, to, aba);
@@ -110,19 +111,18 @@ static enum sg_err judge_others(struct mover *p, const struct catalog_wish *w, c
             return SG_OK;
         }
         if (o->routing_number.n == w->routing_number.n) {
-            return mover_refuse(
-                p, SG_REFUSED,
-                "%s of shard %s is under way: 'shardgate op wait %.*s', or 'shardgate op cancel %.*s'",
-                operation_kind_name(o->kind), aba, NAMED(o->name), NAMED(o->name));
+            return mover_refuse(p, SG_REFUSED,
+                                "'%s' of shard %s is in progress. First run 'shardgate op wait %.*s' or "
+                                "'shardgate op cancel %.*s'",
+                                operation_kind_name(o->kind), aba, NAMED(o->name), NAMED(o->name));
         }
         if (o->kind == OPERATION_REPLACE &&
             touches(m, &(struct operation_settings){.routing_number = w->routing_number, .to = w->to},
                     o->to)) {
-            return mover_refuse(
-                p, SG_REFUSED,
-                "node %.*s, which holds a replica of shard %s, is being replaced: 'shardgate op wait "
-                "%.*s' first",
-                NAMED(o->to), aba, NAMED(o->name));
+            return mover_refuse(p, SG_REFUSED,
+                                "node %.*s, which has a replica of shard %s, is being replaced. Wait for "
+                                "that with 'shardgate op wait %.*s'",
+                                NAMED(o->to), aba, NAMED(o->name));
         }
     }
     return SG_OK;
@@ -197,8 +197,9 @@ enum sg_err mover_plan_replica(struct mover *p, const struct catalog_wish *w, st
 
     (void)aba_text(w->routing_number, aba);
     if (known == NULL) {
-        return mover_refuse(p, SG_NOTFOUND,
-                            "no shard has the routing number %s: 'shardgate shards list' shows them", aba);
+        return mover_refuse(
+            p, SG_NOTFOUND,
+            "no shard has the routing number %s. List the shards with 'shardgate shards list'", aba);
     }
     if (w->from.n > 0 && catalog_node_named(p->m, w->from) == NULL) {
         return no_node(p, w->from);
@@ -222,8 +223,7 @@ enum sg_err mover_plan_replica(struct mover *p, const struct catalog_wish *w, st
         return SG_OK; /* It is as it was wanted: done before, perhaps by this very request. */
     }
     if (has_to) {
-        return mover_refuse(p, SG_INVALID, "node %.*s holds a replica of shard %s already", NAMED(w->to),
-                            aba);
+        return mover_refuse(p, SG_INVALID, "node %.*s already has a replica of shard %s", NAMED(w->to), aba);
     }
     if (w->kind == OPERATION_REMOVE && !has_from) {
         return SG_OK;
@@ -284,31 +284,28 @@ static enum sg_err judge_replace(struct mover *p, const struct catalog_wish *w,
             continue;
         }
         if (o->kind == OPERATION_REPLACE || o->kind == OPERATION_LEAVE || touches(m, o, w->to)) {
-            return mover_refuse(
-                p, SG_REFUSED,
-                "%s of %.*s is under way: 'shardgate op wait %.*s', or 'shardgate op cancel %.*s', "
-                "first",
-                operation_kind_name(o->kind), NAMED(o->to.n > 0 ? o->to : o->from), NAMED(o->name),
-                NAMED(o->name));
+            return mover_refuse(p, SG_REFUSED,
+                                "'%s' of %.*s is in progress. First run 'shardgate op wait %.*s' or "
+                                "'shardgate op cancel %.*s'",
+                                operation_kind_name(o->kind), NAMED(o->to.n > 0 ? o->to : o->from),
+                                NAMED(o->name), NAMED(o->name));
         }
     }
     for (size_t i = 0; i < m->cluster.shards_count; i++) {
         const struct shard_settings *s = &m->cluster.shards[i];
         char aba[ABA_TEXT_SIZE];
         if (s->replicas_count <= REPLICAS_MIN && mover_place_of(s, w->to) < s->replicas_count) {
-            return mover_refuse(
-                p, SG_REFUSED,
-                "shard %s has %zu replicas, one of them on this node, and can't go on without it: "
-                "bring its old data directory back",
-                aba_text(s->routing_number, aba), s->replicas_count);
+            return mover_refuse(p, SG_REFUSED,
+                                "shard %s has only %zu replicas, so it has no quorum without this node. "
+                                "Restore the node's old data directory",
+                                aba_text(s->routing_number, aba), s->replicas_count);
         }
     }
-    return m->nodes_count > REPLICAS_MIN
-               ? SG_OK
-               : mover_refuse(p, SG_REFUSED,
-                              "a cluster of %zu nodes can't go on without one of them: bring its old "
-                              "data directory back",
-                              m->nodes_count);
+    return m->nodes_count > REPLICAS_MIN ? SG_OK
+                                         : mover_refuse(p, SG_REFUSED,
+                                                        "a cluster of %zu nodes has no quorum without one of "
+                                                        "them. Restore the node's old data directory",
+                                                        m->nodes_count);
 }
 
 enum sg_err mover_plan_replace(struct mover *p, const struct catalog_wish *w, struct operation_settings *o,

@@ -95,16 +95,16 @@ static enum sg_err judge_backup(struct mover *p, const struct catalog_restore *w
 {
     if (!has_a_node_of_ours(p->m, w->identities)) {
         return mover_refuse(p, SG_REFUSED,
-                            "the backup knows no data directory of this cluster's nodes: it is of another "
-                            "cluster of that name, or of this one before it was recovered as a whole");
+                            "the backup matches no node of this cluster. It is from another cluster with the "
+                            "same name, or from before this cluster was recovered as a whole");
     }
     for (size_t i = 0; i < p->m->keys_count; i++) {
         const struct key_settings *k = &p->m->keys[i];
         if (k->retired_ms != 0 && k->number >= w->oldest_key && k->number <= w->newest_key) {
             return mover_refuse(p, SG_REFUSED,
-                                "payments of the backup are encrypted with key %" PRIu32
-                                ", which was retired since, so that no node could read them: take a "
-                                "newer one ('shardgate backup list')",
+                                "payments in the backup are encrypted with key %" PRIu32
+                                ", which has been retired, so no node could read them. Use a newer backup "
+                                "(see 'shardgate backup list DIR')",
                                 k->number);
         }
     }
@@ -124,9 +124,9 @@ static enum sg_err judge_health(struct mover *p, const struct catalog_restore *w
         const struct catalog_seen *r = &w->seen[id - 1];
         if (r->leads || (r->is_sound && is_majority(sound, r->voters))) {
             return mover_refuse(p, SG_REFUSED,
-                                "shard %s is not lost: %s %s, and the other replicas get it from there: "
-                                "'shardgate replica list %s'; nothing was changed",
-                                aba, r->leads ? "its leader is" : "a majority has all of it, on",
+                                "shard %s does not need a restore: %s %s, and the other replicas will catch "
+                                "up from there. Check with 'shardgate replica list %s'. Nothing was changed",
+                                aba, r->leads ? "its leader is" : "a quorum has all its data, on",
                                 names_of(p, r->leads ? bit_of(id) : sound), aba);
         }
     }
@@ -141,9 +141,10 @@ static enum sg_err judge_survivors(struct mover *p, const struct catalog_restore
         if (r->is_sound &&
             (r->term / RESTORE_TERMS != life ? r->term / RESTORE_TERMS > life : r->last > w->last)) {
             return mover_refuse(p, SG_REFUSED,
-                                "node %s has more of shard %s than this backup (entry %" PRIu64
-                                " against %" PRIu64 "): say 'shardgate backup take' on its machine and "
-                                "restore that one; --force throws the rest away",
+                                "node %s has newer data for shard %s than this backup (log index %" PRIu64
+                                " versus %" PRIu64
+                                "). Run 'shardgate backup take' on that machine and restore that backup, or "
+                                "use --force to discard the newer data",
                                 names_of(p, bit_of(id)), aba, r->last, w->last);
         }
     }
@@ -172,9 +173,9 @@ static enum sg_err judge_silent(struct mover *p, const struct catalog_restore *w
         return SG_OK;
     }
     return mover_refuse(p, SG_REFUSED,
-                        "%s do not answer and are a majority of shard %s: behind a broken line they would "
-                        "go on and send files. Bring one of them back; or make sure that they never start "
-                        "again with their disks, and say --force",
+                        "%s are unreachable and form a quorum of shard %s. Behind a network partition, they "
+                        "could still send files. Bring one of them back, or make sure that they never start "
+                        "with their disks again and use --force",
                         names_of(p, silent & (now | before)), aba);
 }
 
@@ -226,8 +227,8 @@ static enum sg_err place(struct mover *p, const struct catalog_restore *w, struc
     uint32_t voters = nodes_named(p->m, s->replicas, s->replicas_count);
     if (!is_majority(w->answering, voters)) {
         return mover_refuse(p, SG_REFUSED,
-                            "shard %s would have no majority afterwards, either: %s do not answer, and no "
-                            "other nodes can hold it: 'shardgate nodes list'",
+                            "shard %s would still have no quorum after the restore (unreachable: %s), and no "
+                            "other node can take its replicas. Check the nodes with 'shardgate nodes list'",
                             aba, names_of(p, voters & ~w->answering));
     }
     s->moved = p->m->version;
@@ -317,19 +318,20 @@ enum sg_err catalog_plan_restore(const struct catalog_model *m, const struct cat
     (void)aba_text(w->routing_number, aba);
     if (m->level.level < LEVEL_RESTORE) {
         return mover_refuse(&p, SG_REFUSED,
-                            "a shard is restored from level %u on, and the cluster stands at level %u: "
-                            "'shardgate upgrade status'",
+                            "restoring a shard needs format version %u, but the cluster is at version %u. "
+                            "Finish the upgrade first (see 'shardgate upgrade status')",
                             LEVEL_RESTORE, m->level.level);
     }
     if (s == NULL) {
-        return mover_refuse(&p, SG_NOTFOUND,
-                            "no shard has the routing number %s: 'shardgate shards list' shows them", aba);
+        return mover_refuse(
+            &p, SG_NOTFOUND,
+            "no shard has the routing number %s. List the shards with 'shardgate shards list'", aba);
     }
     if (open != NULL &&
         (open->state != OPERATION_RUNNING || memcmp(&open->backup, &w->backup, sizeof w->backup) != 0)) {
         return mover_refuse(&p, SG_REFUSED,
-                            "another restore of shard %s is under way: give it its own backup, or "
-                            "'shardgate op cancel %.*s' first",
+                            "another restore of shard %s is in progress. Continue it with the same backup, "
+                            "or cancel it first with 'shardgate op cancel %.*s'",
                             aba, NAMED(open->name));
     }
     if (open != NULL && open->begun_ms != 0) {

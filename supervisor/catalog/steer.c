@@ -43,7 +43,7 @@ static enum sg_err no_node(const struct catalog_model *m, struct span node, char
     char name[NAME_SIZE_MAX + 1];
     char meant[CATALOG_MEANT_SIZE];
 
-    (void)snprintf(why, why_size, "there is no node %s%s: 'shardgate nodes list' shows them",
+    (void)snprintf(why, why_size, "there is no node %s%s. List the nodes with 'shardgate nodes list'",
                    span_cstr(node, name, sizeof name), catalog_meant_node(m, node, meant));
     return SG_NOTFOUND;
 }
@@ -60,16 +60,16 @@ static enum sg_err judge_drain(const struct catalog_model *m, struct span node, 
         others += !span_eq(m->nodes[i].name, node) && catalog_model_drain(m, m->nodes[i].name) == NULL;
     }
     if (others == 0) {
-        (void)snprintf(
-            why, why_size,
-            "all other nodes are drained, so nobody could lead: 'shardgate nodes undrain' one of them first");
+        (void)snprintf(why, why_size,
+                       "all other nodes are drained, so no node could be leader. Undrain one first with "
+                       "'shardgate nodes undrain NODE'");
         return SG_REFUSED;
     }
     for (size_t i = 0; i < m->cluster.shards_count; i++) {
         if (is_left_alone(m, &m->cluster.shards[i], node)) {
             (void)snprintf(why, why_size,
-                           "shard %s has its replicas on drained nodes only, then, and nobody could lead it: "
-                           "'shardgate nodes undrain' one of them first",
+                           "all replicas of shard %s would be on drained nodes, so it could have no leader. "
+                           "Undrain one first with 'shardgate nodes undrain NODE'",
                            aba_text(m->cluster.shards[i].routing_number, aba));
             return SG_REFUSED;
         }
@@ -88,7 +88,8 @@ static enum sg_err judge_pin(const struct catalog_model *m, struct span name, st
 
     (void)span_cstr(to, node, sizeof node);
     if (s == NULL) {
-        (void)snprintf(why, why_size, "no shard has this routing number: 'shardgate shards list' shows them");
+        (void)snprintf(why, why_size,
+                       "no shard has this routing number. List the shards with 'shardgate shards list'");
         return SG_NOTFOUND;
     }
     for (size_t i = 0; i < s->settings.replicas_count; i++) {
@@ -98,14 +99,16 @@ static enum sg_err judge_pin(const struct catalog_model *m, struct span name, st
         return no_node(m, to, why, why_size);
     }
     if (!has_replica) {
-        (void)snprintf(why, why_size, "node %s holds no replica of it: 'shardgate shards show' lists them",
-                       node);
+        (void)snprintf(
+            why, why_size,
+            "node %s has no replica of this shard. List the replicas with 'shardgate replica list ABA'",
+            node);
         return SG_INVALID;
     }
     if (catalog_model_drain(m, to) != NULL) {
         (void)snprintf(why, why_size,
-                       "node %s is drained and leads nothing: 'shardgate nodes undrain %s' first", node,
-                       node);
+                       "node %s is drained, so it cannot be leader. Run 'shardgate nodes undrain %s' first",
+                       node, node);
         return SG_REFUSED;
     }
     return SG_OK;
@@ -129,7 +132,8 @@ enum sg_err catalog_plan_steering(const struct catalog_model *m, enum catalog_ki
 
     if (m->level.level < LEVEL_STEERING) {
         (void)snprintf(why, why_size,
-                       "this is of level %u and the cluster stands at level %u: 'shardgate upgrade status'",
+                       "this command needs format version %u, but the cluster is at version %u. Finish the "
+                       "upgrade first (see 'shardgate upgrade status')",
                        LEVEL_STEERING, m->level.level);
         return SG_INVALID;
     }

@@ -79,25 +79,26 @@ enum sg_err catalog_check_template(const struct catalog_model *m, const struct c
         catalog_warn(out, a,
                      arena_printf(a,
                                   "template %s is retired, so payments for unknown routing numbers are "
-                                  "refused: name another template",
+                                  "rejected. Choose another template",
                                   aba));
         return SG_OK;
     }
     if (check_copy(m, after, template, a, cause, sizeof cause) != SG_OK) {
         (void)snprintf(
             why, why_size,
-            "defaults: template: cannot copy shard %s for unknown routing numbers. Change it, name another "
-            "template, or set unknown_routing_number: refuse. A trial copy failed with: %s",
+            "defaults: template: cannot copy shard %s for unknown routing numbers. Change it, choose another "
+            "template, or set unknown_routing_number: refuse. A test copy failed with: %s",
             aba, cause);
         return SG_INVALID;
     }
     if (template->inbound_count > 0) {
         catalog_warn(
             out, a,
-            arena_printf(a,
-                         "shards created from template %s do not get its inbound, so their returns become "
-                         "its exceptions: give each created shard an inbound directory of its own",
-                         aba));
+            arena_printf(
+                a,
+                "shards created from template %s do not inherit its inbound setting, so their returns become "
+                "exceptions of the template shard. Give each new shard its own inbound directory",
+                aba));
     }
     return SG_OK;
 }

@@ -15,10 +15,10 @@ static bool add_closed(struct yaml_reader *r, const char *key, size_t line, stru
         at--;
     }
     if (at > 0 && out->extra[at - 1].n == day.n) {
-        return yaml_fail(r, line, "%s: %s is there twice", key, day_text(day, text));
+        return yaml_fail(r, line, "%s: %s is listed twice", key, day_text(day, text));
     }
     if (out->extra_count == CALENDAR_EXTRA_MAX) {
-        return yaml_fail(r, line, "%s: a calendar has at most %d closed days", key, CALENDAR_EXTRA_MAX);
+        return yaml_fail(r, line, "%s: a calendar can have at most %d closed days", key, CALENDAR_EXTRA_MAX);
     }
     for (size_t i = out->extra_count++; i > at; i--) {
         out->extra[i] = out->extra[i - 1];
@@ -42,7 +42,7 @@ bool calendar_yaml_read_extra(const struct key_input *in)
         size_t line = in->node->line;
         struct day day;
         if (day_parse(days[i], &day) != SG_OK) {
-            return yaml_fail(r, line, "extra: days as YYYY-MM-DD are expected");
+            return yaml_fail(r, line, "extra: expected dates as YYYY-MM-DD");
         }
         if (!add_closed(r, "extra", line, day, out)) {
             return false;
@@ -60,23 +60,23 @@ static bool read_windows(struct yaml_reader *r, const struct yaml_pair *of, stru
 
     if (n->kind != YAML_MAP || n->count == 0) {
         return yaml_fail(r, of->line,
-                         "exceptions: closed, or windows with their times as {ND: \"13:00\"} are expected");
+                         "exceptions: expected closed, or windows with their times, such as {ND: \"13:00\"}");
     }
     for (size_t i = 0; i < n->count; i++) {
         const struct yaml_pair *w = &n->pairs[i];
         struct window_exception e = {.day = day, .window = w->key, .close_minute = -1};
         if (out->exceptions_count == CALENDAR_EXCEPTIONS_MAX) {
-            return yaml_fail(r, w->line, "exceptions: a calendar has at most %d windows in them",
+            return yaml_fail(r, w->line, "exceptions: a calendar can have at most %d window exceptions",
                              CALENDAR_EXCEPTIONS_MAX);
         }
         if (w->key.n == 0 || w->key.n > WINDOW_NAME_SIZE_MAX) {
-            return yaml_fail(r, w->line, "exceptions: the name of a window has 1 to %d characters",
+            return yaml_fail(r, w->line, "exceptions: a window name must have 1 to %d characters",
                              WINDOW_NAME_SIZE_MAX);
         }
         if (w->value->kind != YAML_SCALAR ||
             (!span_is(w->value->text, "closed") && !yaml_clock_text(w->value->text, &e.close_minute))) {
             return yaml_fail(r, w->line,
-                             "exceptions: %s: a local time as \"HH:MM\" (in quotes) or closed is expected",
+                             "exceptions: %s: expected a local time as \"HH:MM\" (in quotes), or closed",
                              span_cstr(w->key, name, sizeof name));
         }
         out->exceptions[out->exceptions_count++] = e;
@@ -99,14 +99,14 @@ bool calendar_yaml_read_exceptions(const struct key_input *in)
 
     if (n->kind != YAML_MAP) {
         return yaml_fail(r, n->line,
-                         "exceptions: days as YYYY-MM-DD, each with what is other on it, are expected");
+                         "exceptions: expected a map from dates (YYYY-MM-DD) to the changes on each date");
     }
     out->exceptions = arena_array(r->arena, CALENDAR_EXCEPTIONS_MAX, sizeof *out->exceptions);
     for (size_t i = 0; i < n->count; i++) {
         const struct yaml_pair *p = &n->pairs[i];
         struct day day;
         if (day_parse(p->key, &day) != SG_OK) {
-            return yaml_fail(r, p->line, "exceptions: a day as YYYY-MM-DD is expected");
+            return yaml_fail(r, p->line, "exceptions: expected a date as YYYY-MM-DD");
         }
         bool is_closed = p->value->kind == YAML_SCALAR && span_is(p->value->text, "closed");
         if (!(is_closed ? add_closed(r, "exceptions", p->line, day, out) : read_windows(r, p, day, out))) {
@@ -119,7 +119,7 @@ bool calendar_yaml_read_exceptions(const struct key_input *in)
     for (size_t i = 1; i < out->exceptions_count; i++) {
         const struct window_exception *e = &out->exceptions[i];
         if (window_exception_order(e - 1, e) == 0) {
-            return yaml_fail(r, n->line, "exceptions: %s: %s is there twice", day_text(e->day, text),
+            return yaml_fail(r, n->line, "exceptions: %s: %s is listed twice", day_text(e->day, text),
                              span_cstr(e->window, name, sizeof name));
         }
     }

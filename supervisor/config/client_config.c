@@ -40,13 +40,13 @@ static bool read_cluster(struct yaml_reader *r, const struct yaml_node *n, struc
         return false;
     }
     if (count == 0) {
-        return yaml_fail(r, n->line, "addresses: name at least one node, like tcp://10.1.0.1:7411");
+        return yaml_fail(r, n->line, "addresses: list at least one node, such as tcp://10.1.0.1:7411");
     }
     bool is_somebody = out->cert[0] != '\0' || out->token[0] != '\0';
     if ((out->ca[0] != '\0') != is_somebody || (out->cert[0] == '\0') != (out->key[0] == '\0')) {
-        return yaml_fail(r, n->line,
-                         "ca, cert and key belong together, or ca and token: name all of them, or none to "
-                         "speak in clear");
+        return yaml_fail(
+            r, n->line,
+            "set ca, cert and key together, or ca and token. Omit all of them to connect without TLS");
     }
     for (size_t i = 0; i < count; i++) {
         used += (size_t)snprintf(out->addresses + used, sizeof out->addresses - used, "%s%.*s",
@@ -62,16 +62,17 @@ static bool read_all(struct yaml_reader *r, const struct yaml_node *root, const 
     const struct yaml_node *clusters = yaml_get(root, "clusters");
     struct span current = SPAN_NONE;
 
-    if (!yaml_keys(r, root, "configuration of the tool", known) ||
+    if (!yaml_keys(r, root, "client configuration", known) ||
         !yaml_text(r, root, "current", false, NAME_SIZE_MAX, &current) ||
         !yaml_bool(r, root, "confirm", &out->confirms)) {
         return false;
     }
     if (clusters == NULL || clusters->kind != YAML_MAP || clusters->count == 0) {
-        return yaml_fail(r, root->line, "clusters: name at least one, with its addresses");
+        return yaml_fail(r, root->line, "clusters: list at least one cluster with its addresses");
     }
     if (cluster == NULL && current.n == 0 && clusters->count > 1) {
-        return yaml_fail(r, root->line, "there are several clusters: name one with --cluster, or as current");
+        return yaml_fail(r, root->line,
+                         "the file lists several clusters. Choose one with --cluster, or set current");
     }
     struct span wanted = cluster != NULL ? span_str(cluster)
                          : current.n > 0 ? current
@@ -79,7 +80,7 @@ static bool read_all(struct yaml_reader *r, const struct yaml_node *root, const 
     (void)span_cstr(wanted, out->cluster, sizeof out->cluster);
     const struct yaml_node *n = yaml_get(clusters, out->cluster);
     if (n == NULL) {
-        return yaml_fail(r, clusters->line, "there is no cluster %s here", out->cluster);
+        return yaml_fail(r, clusters->line, "the file has no cluster named %s", out->cluster);
     }
     return read_cluster(r, n, out);
 }
@@ -99,11 +100,10 @@ enum sg_err client_config_load(const char *path, const char *cluster, struct cli
         err = root != NULL && read_all(&r, root, cluster, out) ? SG_OK : SG_INVALID;
     }
     if (err == SG_NOTFOUND) {
-        (void)snprintf(
-            why, why_size,
-            "%s: there is no such file, which would say where clusters are: 'shardgate init' writes "
-            "one, and --connect does without",
-            path);
+        (void)snprintf(why, why_size,
+                       "%s: the client configuration file does not exist. Create it with 'shardgate init', "
+                       "or give a node's address with --connect",
+                       path);
     }
     bytes_release(&text);
     arena_release(&a);

@@ -37,7 +37,7 @@ static bool read_sides(const struct key_input *in)
         *out |= 1u << (is_credit ? SIDE_CREDIT : SIDE_DEBIT);
     }
     return (is_good && count > 0) ||
-           yaml_fail(in->r, in->node->line, "sides: credit, debit or both are expected");
+           yaml_fail(in->r, in->node->line, "sides: expected credit, debit or both");
 }
 
 static void print_sides(struct yaml_writer *w, const struct key *key, const void *object)
@@ -65,10 +65,10 @@ static bool read_roles(const struct key_input *in)
     for (size_t i = 0; i < count; i++) {
         enum verb_right right = verb_right_of(roles[i]);
         if (right == RIGHT_NONE) {
-            return yaml_fail(
-                in->r, in->node->line,
-                "roles: %s: submit, read, reveal, operate, release, configure, audit or admin is expected",
-                span_cstr(roles[i], name, sizeof name));
+            return yaml_fail(in->r, in->node->line,
+                             "roles: unknown role %s; expected submit, read, reveal, operate, release, "
+                             "configure, audit or admin",
+                             span_cstr(roles[i], name, sizeof name));
         }
         user->roles |= 1u << right;
     }
@@ -109,7 +109,7 @@ static bool read_users(const struct key_input *in)
     struct cluster_settings *c = in->object;
     const struct yaml_node *n = in->node;
     if (n->kind != YAML_MAP) {
-        return yaml_fail(in->r, n->line, "%s: names with their settings are expected", in->key->name);
+        return yaml_fail(in->r, n->line, "%s: expected a map from names to settings", in->key->name);
     }
     struct user_settings *all = arena_array(in->r->arena, c->users_count + n->count, sizeof *all);
     for (size_t i = 0; i < c->users_count; i++) {
@@ -156,8 +156,8 @@ static bool read_hash(const struct key_input *in)
     return yaml_text(in->r, in->map, "hash", true, 2 * (size_t)SHA256_SIZE, &hash) &&
            ((token_is_id(token->name) && token_hash_read(hash, &token->hash)) ||
             yaml_fail(in->r, token->line,
-                      "tokens: %d hexadecimal digits as name and %d as hash are expected, as 'shardgate "
-                      "config export' prints them; 'shardgate tokens create' makes a token",
+                      "tokens: expected an ID of %d hexadecimal digits and a hash of %d, as 'shardgate "
+                      "config export' prints them. To create a token, use 'shardgate tokens create'",
                       TOKEN_ID_SIZE - 1, 2 * SHA256_SIZE));
 }
 
@@ -174,7 +174,7 @@ static bool read_expires(const struct key_input *in)
     struct span last = SPAN_NONE;
     return yaml_text(in->r, in->map, "expires", true, DAY_TEXT_SIZE, &last) &&
            (day_parse(last, &token->last) == SG_OK ||
-            yaml_fail(in->r, token->line, "expires: a day as YYYY-MM-DD is expected"));
+            yaml_fail(in->r, token->line, "expires: expected a date as YYYY-MM-DD"));
 }
 
 static void print_expires(struct yaml_writer *w, const struct key *key, const void *object)
@@ -203,7 +203,7 @@ static bool read_four_eyes(const struct key_input *in)
         }
         if (k == EYES_CLASSES) {
             return yaml_fail(in->r, in->node->line,
-                             "four_eyes: %s: apply, release, keys, cancel or users is expected",
+                             "four_eyes: unknown action %s; expected apply, release, keys, cancel or users",
                              span_cstr(names[i], name, sizeof name));
         }
         c->four_eyes |= 1u << k;
@@ -246,7 +246,7 @@ static bool read_rdfi(const struct key_input *in)
     if (n->kind != YAML_MAP) {
         return yaml_fail(
             r, n->line,
-            "rdfi_directory: an absolute path, {file: PATH, unknown: hint or refuse} or off is expected");
+            "rdfi_directory: expected an absolute path, {file: PATH, unknown: hint or refuse}, or off");
     }
     if (!yaml_keys(r, n, "rdfi_directory", known) ||
         !yaml_text(r, n, "file", true, PATH_SIZE_MAX, &out->file) ||
@@ -317,7 +317,7 @@ static bool names_once_in(struct yaml_reader *r, const struct yaml_node *section
     for (size_t i = 1; i < section->count; i++) {
         char name[NAME_SIZE_MAX + 1];
         if (span_eq(sorted[i - 1]->key, sorted[i]->key)) {
-            return yaml_fail(r, sorted[i]->line, "%s stands here for the second time (first in line %zu)",
+            return yaml_fail(r, sorted[i]->line, "%s is defined twice (first on line %zu)",
                              span_cstr(sorted[i]->key, name, sizeof name), sorted[i - 1]->line);
         }
     }

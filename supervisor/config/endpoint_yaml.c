@@ -13,7 +13,7 @@ static bool begin_endpoint(const struct key_input *in)
         return false;
     }
     return (in->map->kind == YAML_MAP && yaml_get(in->map, "kind") != NULL) ||
-           yaml_fail(in->r, in->pair->line, "endpoint: the key kind is missing (kind: directory)");
+           yaml_fail(in->r, in->pair->line, "endpoint: missing required key kind (such as kind: directory)");
 }
 
 /* --- Logging in ----------------------------------------------------------------------------------- */
@@ -31,7 +31,7 @@ static bool read_secret(struct yaml_reader *r, const struct yaml_node *n, enum a
         return !r->failed;
     }
     if (out->auth_count == AUTH_MAX) {
-        return yaml_fail(r, n->line, "auth: at most %d", AUTH_MAX);
+        return yaml_fail(r, n->line, "auth: the limit is %d login methods", AUTH_MAX);
     }
     if (!yaml_text(r, n, key, true, SECRET_NAME_SIZE_MAX, &a.secret)) {
         return false;
@@ -51,7 +51,9 @@ static bool read_secrets(struct yaml_reader *r, const struct yaml_node *n, struc
     for (size_t i = 0; i < sizeof beside / sizeof beside[0]; i++) {
         const struct yaml_node *it = yaml_get(n, beside[i]);
         if (it != NULL && yaml_get(n, "key") == NULL) {
-            return yaml_fail(r, it->line, "%s: belongs to a key: name its file under key", beside[i]);
+            return yaml_fail(r, it->line,
+                             "%s is allowed only with key. Set key to the name of the private key file",
+                             beside[i]);
         }
     }
     return read_secret(r, n, AUTH_KEY, out) && read_secret(r, n, AUTH_PASSWORD, out) &&
@@ -74,14 +76,18 @@ static bool read_auth(const struct key_input *in)
     }
     if (n == NULL) {
         return out->auth_count > 0 ||
-               yaml_fail(r, in->map->line, "one of the keys key, password and auth is missing here");
+               yaml_fail(r, in->map->line, "missing login method: set key, password or auth");
     }
     if (out->auth_count > 0) {
-        return yaml_fail(r, n->line, "auth: stands beside key or password: write all of them into the list");
+        return yaml_fail(
+            r, n->line,
+            "auth: cannot be combined with key or password. Put all login methods in the auth list");
     }
     if (n->kind != YAML_LIST || n->count == 0 || n->count > AUTH_MAX) {
-        return yaml_fail(r, n->line, "auth: a list of 1 to %d is expected: [{key: FILE}, {password: FILE}]",
-                         AUTH_MAX);
+        return yaml_fail(
+            r, n->line,
+            "auth: expected a list of 1 to %d login methods, such as [{key: FILE}, {password: FILE}]",
+            AUTH_MAX);
     }
     for (size_t i = 0; i < n->count; i++) {
         size_t before = out->auth_count;
@@ -89,8 +95,9 @@ static bool read_auth(const struct key_input *in)
             return false;
         }
         if (out->auth_count != before + 1) {
-            return yaml_fail(r, n->items[i]->line,
-                             "auth: one of key, password and keyboard_interactive is expected in each item");
+            return yaml_fail(
+                r, n->items[i]->line,
+                "auth: each item must have exactly one of key, password and keyboard_interactive");
         }
     }
     return true;
@@ -122,16 +129,16 @@ static bool read_source(const struct key_input *in, struct span *all, struct nod
         return yaml_text(r, in->map, "source_address", false, NAME_SIZE_MAX, all);
     }
     if (n->kind != YAML_MAP || n->count == 0 || n->count > NODES_MAX) {
-        return yaml_fail(r, n->line,
-                         "source_address: an address is expected, or one a node: {n1: ADDRESS, "
-                         "n2: ADDRESS}");
+        return yaml_fail(
+            r, n->line,
+            "source_address: expected an address, or one per node, such as {n1: ADDRESS, n2: ADDRESS}");
     }
     *each = arena_array(r->arena, n->count, sizeof **each);
     for (size_t i = 0; i < n->count; i++) {
         struct node_address *a = *each + i;
         if (n->pairs[i].value->kind != YAML_SCALAR || n->pairs[i].value->text.n > NAME_SIZE_MAX ||
             n->pairs[i].value->text.n == 0 || n->pairs[i].key.n > NAME_SIZE_MAX || n->pairs[i].key.n == 0) {
-            return yaml_fail(r, n->pairs[i].line, "source_address: a node and its address are expected");
+            return yaml_fail(r, n->pairs[i].line, "source_address: expected a node name and its address");
         }
         *a = (struct node_address){n->pairs[i].key, n->pairs[i].value->text};
     }
@@ -177,7 +184,7 @@ static bool check_proxy_login(const struct key_input *in)
 {
     const struct proxy_settings *p = in->object;
     return (p->user.n > 0) == (p->password.n > 0) ||
-           yaml_fail(in->r, in->map->line, "proxy: user and password: one needs the other");
+           yaml_fail(in->r, in->map->line, "proxy: user and password must be set together");
 }
 
 static bool read_legacy(const struct key_input *in)
@@ -198,7 +205,8 @@ static bool read_legacy(const struct key_input *in)
             bytes_printf(&known, "%s%s", k == 0 ? "" : ", ", row->name);
         }
         if (*out == before) {
-            (void)yaml_fail(r, in->node->line, "legacy: %.*s is none of these, or stands twice: %.*s",
+            (void)yaml_fail(r, in->node->line,
+                            "legacy: %.*s is unknown or listed twice. Valid algorithms: %.*s",
                             (int)names[i].n, (const char *)names[i].p, (int)known.n, (const char *)known.p);
         }
         bytes_release(&known);
@@ -253,8 +261,8 @@ static bool read_mode(const struct key_input *in)
     /* We write it, and may read it back. */
     if (text.n < 3 || (mode & 0600) != 0600 || (mode & ~(uint32_t)BANK_FILE_MODE_MAX) != 0) {
         return yaml_fail(in->r, in->node->line,
-                         "mode: \"0600\" to \"0666\" is expected: read and write for the owner, "
-                         "no right to execute");
+                         "mode: expected \"0600\" to \"0666\" (the owner must be able to read and write, and "
+                         "no one may execute)");
     }
     *(uint32_t *)in->member = mode;
     return true;
@@ -273,8 +281,8 @@ static bool check_suffix(const struct key_input *in)
     const struct endpoint_settings *e = in->object;
     return in->node == NULL || endpoint_suffix_is_good(e->temp_suffix) ||
            yaml_fail(in->r, in->node->line,
-                     "temp_suffix: a dot and then letters, digits, '-', '_' or '.' are expected (.tmp), and "
-                     "not .wit, .dead or .probe, which other files of ours have");
+                     "temp_suffix: expected a dot followed by letters, digits, '-', '_' or '.', such as "
+                     ".tmp. The suffixes .wit, .dead and .probe are reserved");
 }
 
 /* As gpg prints it, in groups of four and in small letters, too. */
@@ -297,17 +305,16 @@ static bool read_fingerprint(struct yaml_reader *r, const struct yaml_node *n, s
     }
     *text = span_of(out, size);
     return (is_good && size == GPG_FINGERPRINT_SIZE) ||
-           yaml_fail(
-               r, n->line,
-               "gpg: a key is named by its whole fingerprint, 40 hexadecimal digits: 'gpg --show-keys FILE' "
-               "prints it");
+           yaml_fail(r, n->line,
+                     "gpg: expected a full key fingerprint of 40 hexadecimal digits, as 'gpg --show-keys "
+                     "FILE' prints it");
 }
 
 static bool check_gpg(const struct key_input *in)
 {
     struct gpg_settings *s = in->member;
     if (s->passphrase.n > 0 && s->sign_with.n == 0) {
-        return yaml_fail(in->r, in->node->line, "gpg: passphrase: belongs to the key of sign_with");
+        return yaml_fail(in->r, in->node->line, "gpg: passphrase is allowed only with sign_with");
     }
     for (size_t i = 0; i < s->encrypt_to_count; i++) {
         if (!read_fingerprint(in->r, in->node, &s->encrypt_to[i])) {
@@ -328,20 +335,19 @@ static bool read_confirm_by(const struct key_input *in)
     int minute = 0;
 
     if (out->confirm_with == CONFIRM_WITH_NONE) {
-        return by == NULL ||
-               yaml_fail(r, by->line, "confirm_by: needs confirm_with, which says what is waited for");
+        return by == NULL || yaml_fail(r, by->line, "confirm_by is allowed only with confirm_with");
     }
     if (by == NULL) {
         return yaml_fail(r, yaml_get(in->map, "confirm_with")->line,
-                         "confirm_with: the key confirm_by is missing: say by when the bank should have "
-                         "confirmed a file, as \"17:30\" or as 2h after the upload");
+                         "confirm_with: missing required key confirm_by. Set it to when the bank's "
+                         "confirmation is due, such as \"17:30\", or 2h (after the upload)");
     }
     if (yaml_clock_text(by->text, &minute)) {
         out->confirm_by_minute = (uint32_t)minute;
-        return minute > 0 || yaml_fail(r, by->line, "confirm_by: a time from 00:01 to 23:59 is expected");
+        return minute > 0 || yaml_fail(r, by->line, "confirm_by: expected a time from 00:01 to 23:59");
     }
     return yaml_duration(r, in->map, "confirm_by", &out->confirm_within_ms) &&
-           (out->confirm_within_ms > 0 || yaml_fail(r, by->line, "confirm_by: more than 0 is expected"));
+           (out->confirm_within_ms > 0 || yaml_fail(r, by->line, "confirm_by: must be greater than 0"));
 }
 
 static void print_confirm_by(struct yaml_writer *w, const struct key *key, const void *object)
@@ -360,12 +366,14 @@ static bool check_ack(const struct key_input *in)
     const struct yaml_node *dir = yaml_get(in->map, "receipt_dir");
     if (e->confirm_with != CONFIRM_WITH_ACK) {
         const struct yaml_node *one = in->node != NULL ? in->node : dir;
-        return one == NULL || yaml_fail(in->r, one->line, "ack and receipt_dir: need confirm_with: ack");
+        return one == NULL ||
+               yaml_fail(in->r, one->line, "ack and receipt_dir are allowed only with confirm_with: ack");
     }
     if (in->node == NULL) {
-        return yaml_fail(in->r, in->map->line, "the key ack is missing here: {name: \"{file_name}.ack\"}");
+        return yaml_fail(in->r, in->map->line,
+                         "missing required key ack, such as ack: {name: \"{file_name}.ack\"}");
     }
-    return dir != NULL || yaml_fail(in->r, in->map->line, "the key receipt_dir is missing here");
+    return dir != NULL || yaml_fail(in->r, in->map->line, "missing required key receipt_dir");
 }
 
 static bool check_totals_file(const struct key_input *in)
@@ -376,7 +384,7 @@ static bool check_totals_file(const struct key_input *in)
 
     if (e->confirm_with != CONFIRM_WITH_TOTALS_FILE) {
         return in->node == NULL ||
-               yaml_fail(in->r, in->node->line, "totals_file: needs confirm_with: totals-file");
+               yaml_fail(in->r, in->node->line, "totals_file is allowed only with confirm_with: totals-file");
     }
     if (e->totals_name.n == 0) {
         e->totals_name = span_str("{file_name}.totals");

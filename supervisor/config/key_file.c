@@ -35,13 +35,13 @@ enum sg_err key_file_read(const char *path, uint8_t secret[KEY_SIZE], char *why,
     struct stat st;
     struct bytes text = BYTES_NONE;
     if (stat(path, &st) == 0 && (st.st_mode & S_IRWXO) != 0) {
-        (void)snprintf(why, why_size, "%s: other users can read this key: 'chmod 400' it", path);
+        (void)snprintf(why, why_size, "%s: other users can read this key. Run 'chmod 400' on it", path);
         return SG_REFUSED;
     }
     enum sg_err err = text_file_read(path, &text, why, why_size);
     if (err == SG_OK && !key_text_parse(span_bytes(&text), secret)) {
         (void)snprintf(why, why_size,
-                       "%s: 32 bytes in base64 are expected, as 'openssl rand -base64 32' makes them", path);
+                       "%s: expected 32 bytes in base64, as 'openssl rand -base64 32' prints them", path);
         err = SG_INVALID;
     }
     if (text.n > 0) {

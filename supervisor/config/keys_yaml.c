@@ -24,7 +24,7 @@ static bool fail_range(const struct key_input *in, const char *unit)
     if (key->invalid != NULL) {
         return yaml_fail(in->r, in->node->line, "%s", key->invalid);
     }
-    return yaml_fail(in->r, in->node->line, "%s: %" PRIu64 " to %" PRIu64 " %s are expected", key->name,
+    return yaml_fail(in->r, in->node->line, "%s: must be from %" PRIu64 " to %" PRIu64 " %s", key->name,
                      key_least(key), key_most(key), unit);
 }
 
@@ -146,8 +146,8 @@ static bool read_list(const struct key_input *in)
     const struct key *key = in->key;
     const struct yaml_node *n = in->node;
     if (n->kind != YAML_LIST || n->count > key->max) {
-        return yaml_fail(in->r, n->line, "%s: a list of at most %" PRIu64 " %s is expected", key->name,
-                         key->max, key->items != NULL ? key->items : "items");
+        return yaml_fail(in->r, n->line, "%s: expected a list of at most %" PRIu64 " %s", key->name, key->max,
+                         key->items != NULL ? key->items : "items");
     }
     uint8_t *items = make_items(in, n->count, key->item_size);
     for (size_t i = 0; i < n->count && !in->r->failed; i++) {
@@ -179,11 +179,11 @@ static bool read_named(const struct key_input *in)
     const struct key *key = in->key;
     const struct yaml_node *n = in->node;
     if (n->kind != YAML_MAP && key->max == 0) {
-        return yaml_fail(in->r, n->line, "%s: names with their settings are expected", key->name);
+        return yaml_fail(in->r, n->line, "%s: expected a map from names to settings", key->name);
     }
     if (n->kind != YAML_MAP || (key->max != 0 && n->count > key->max)) {
         return yaml_fail(in->r, n->line,
-                         "%s: at most %" PRIu64 " names with their settings are expected, or {} for none",
+                         "%s: expected a map of at most %" PRIu64 " names to their settings, or {} for none",
                          key->name, key->max);
     }
     uint8_t *items = make_items(in, n->count, key->item_size);
@@ -251,7 +251,7 @@ static bool read_row(struct yaml_reader *r, const struct yaml_node *map, const s
         ok = read_value(&in);
     } else if (key->is_required) {
         ok = key->missing != NULL ? yaml_fail(r, map->line, "%s", key->missing)
-                                  : yaml_fail(r, map->line, "the key %s is missing here", key->name);
+                                  : yaml_fail(r, map->line, "missing required key %s", key->name);
     }
     return ok && (key->check == NULL || key->check(&in));
 }

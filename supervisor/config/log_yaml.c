@@ -20,16 +20,17 @@ static bool read_parts(struct yaml_reader *r, const struct yaml_node *log, struc
         return true;
     }
     if (n->kind != YAML_MAP || n->count > LOG_PARTS_MAX) {
-        return yaml_fail(r, n->line,
-                         "log: levels: up to %d parts with their levels are expected, as {upload: warn}",
-                         LOG_PARTS_MAX);
+        return yaml_fail(
+            r, n->line,
+            "log: levels: expected a map of up to %d components to log levels, such as {upload: warn}",
+            LOG_PARTS_MAX);
     }
     for (size_t i = 0; i < n->count; i++) {
         struct log_part *part = &out->parts[out->parts_count++];
         part->level = out->level;
         if (n->pairs[i].key.n > LOG_PART_SIZE_MAX) {
             return yaml_fail(r, n->pairs[i].line,
-                             "log: levels: a part is the first word of its events, as upload");
+                             "log: levels: a component is the first word of its event names, such as upload");
         }
         if (!read_level(r, n, span_cstr(n->pairs[i].key, part->name, sizeof part->name), &part->level)) {
             return false;

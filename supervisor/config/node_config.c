@@ -35,13 +35,14 @@ static bool check_name(const struct key_input *in)
 static bool address_is_good(struct yaml_reader *r, size_t line, const char *key, const char *address)
 {
     if (strncmp(address, "tls+tcp://", 10) == 0) {
-        return yaml_fail(r, line, "%s: %s: write tcp://, with the key tls all of them are under TLS", key,
-                         address);
+        return yaml_fail(r, line,
+                         "%s: %s: use tcp:// instead. With the key tls set, every tcp:// address uses TLS",
+                         key, address);
     }
     bool is_peer = strcmp(key, "peer") == 0;
     if (strncmp(address, "tcp://", 6) != 0 && strncmp(address, "ipc://", 6) != 0 &&
         !(is_peer && strncmp(address, "uv://", 5) == 0)) {
-        return yaml_fail(r, line, "%s: %s: an address as tcp://HOST:PORT%s or ipc:///PATH is expected", key,
+        return yaml_fail(r, line, "%s: %s: expected an address such as tcp://HOST:PORT%s or ipc:///PATH", key,
                          address, is_peer ? ", uv://HOST:PORT" : "");
     }
     return true;
@@ -72,7 +73,7 @@ static bool stands_alone(struct yaml_reader *r, size_t line, const struct founde
                          const struct founder *other)
 {
     if (strcmp(f->name, other->name) == 0) {
-        return yaml_fail(r, line, "nodes: %s stands here for the second time", f->name);
+        return yaml_fail(r, line, "nodes: %s is listed twice", f->name);
     }
     if (strcmp(f->peer, other->peer) == 0 || strcmp(f->peer, other->client) == 0) {
         return yaml_fail(r, line, "nodes: %s and %s have the same address %s", other->name, f->name, f->peer);
@@ -92,8 +93,8 @@ static bool read_founders(const struct key_input *in)
     const struct yaml_node *n = in->node;
 
     if (n->kind != YAML_MAP || n->count < REPLICAS_MIN || n->count > REPLICAS_MAX) {
-        return yaml_fail(r, n->line, "nodes: %d to %d nodes with peer and client are expected", REPLICAS_MIN,
-                         REPLICAS_MAX);
+        return yaml_fail(r, n->line, "nodes: expected %d to %d nodes, each with peer and client",
+                         REPLICAS_MIN, REPLICAS_MAX);
     }
     for (size_t i = 0; i < n->count; i++) {
         struct founder *f = &out->founders[out->founders_count];
@@ -101,8 +102,8 @@ static bool read_founders(const struct key_input *in)
             return false;
         }
         if (strcmp(f->peer, f->client) == 0) {
-            return yaml_fail(r, n->pairs[i].line, "nodes: %s has %s for its peers and for clients", f->name,
-                             f->peer);
+            return yaml_fail(r, n->pairs[i].line, "nodes: %s uses %s as both its peer and its client address",
+                             f->name, f->peer);
         }
         for (size_t k = 0; k < out->founders_count; k++) {
             if (!stands_alone(r, n->pairs[i].line, f, &out->founders[k])) {
@@ -126,13 +127,13 @@ static bool check_self(const struct key_input *in)
     if (is_founder && c->joins) {
         return yaml_fail(
             r, in->node->line,
-            "join: %s is one of the founding members under nodes:, which join nobody: leave it out", c->node);
+            "join: %s is an initial member (listed under nodes:), so it cannot join. Remove the key join",
+            c->node);
     }
     return is_founder || c->joins ||
-           yaml_fail(
-               r, yaml_get(in->map, "node")->line,
-               "node: %s is not named under nodes:; a node that joins a running cluster has 'join: yes'",
-               c->node);
+           yaml_fail(r, yaml_get(in->map, "node")->line,
+                     "node: %s is not listed under nodes:. To join a running cluster, set 'join: yes'",
+                     c->node);
 }
 
 static bool check_clients(const struct key_input *in)
@@ -146,12 +147,12 @@ static bool check_clients(const struct key_input *in)
             return false;
         }
         if (strcmp(c->clients[i], c->peer) == 0) {
-            return yaml_fail(r, n->line, "client: %s is the address for peers, too: it needs one of its own",
+            return yaml_fail(r, n->line, "client: %s is also the peer address. Use a different address",
                              c->peer);
         }
         for (size_t k = 0; k < i; k++) {
             if (strcmp(c->clients[i], c->clients[k]) == 0) {
-                return yaml_fail(r, n->line, "client: %s stands there twice", c->clients[i]);
+                return yaml_fail(r, n->line, "client: %s is listed twice", c->clients[i]);
             }
         }
     }
@@ -171,12 +172,12 @@ static bool read_http(const struct key_input *in)
     }
     const char *colon = strrchr(text, ':');
     if (strstr(text, "://") != NULL || colon == NULL || colon == text || colon[1] == '\0') {
-        return yaml_fail(r, n->line, "http: %s: an address as 127.0.0.1:7480 is expected", text);
+        return yaml_fail(r, n->line, "http: %s: expected an address such as 127.0.0.1:7480", text);
     }
     (void)snprintf(out->http, sizeof out->http, "tcp://%s", text);
     for (size_t i = 0; i < out->clients_count; i++) {
         if (strcmp(out->http, out->clients[i]) == 0 || strcmp(out->http, out->peer) == 0) {
-            return yaml_fail(r, n->line, "http: %s has another use already: it needs a port of its own",
+            return yaml_fail(r, n->line, "http: %s is also a peer or client address. Use a different port",
                              text);
         }
     }
@@ -201,16 +202,16 @@ static bool read_allowed_addresses(const struct key_input *in)
         return false;
     }
     if (out->count == 0) {
-        return yaml_fail(r, n->line,
-                         "allowed_addresses: name at least one network, or leave the key out to allow all");
+        return yaml_fail(
+            r, n->line,
+            "allowed_addresses: list at least one network, or omit the key to allow all addresses");
     }
     for (size_t i = 0; i < out->count; i++) {
         if (!network_parse(texts[i], &out->list[i])) {
-            return yaml_fail(
-                r, n->line,
-                "allowed_addresses: %.*s: an address or a network is expected, as 192.0.2.0/24 or "
-                "2001:db8::/32, without bits behind its length",
-                (int)texts[i].n, (const char *)texts[i].p);
+            return yaml_fail(r, n->line,
+                             "allowed_addresses: %.*s: expected an IP address or a CIDR network with no host "
+                             "bits set, such as 192.0.2.0/24 or 2001:db8::/32",
+                             (int)texts[i].n, (const char *)texts[i].p);
         }
     }
     return true;
@@ -236,11 +237,10 @@ static bool check_cleartext(const struct key_input *in)
     c->is_open = open != NULL && c->tls.cert[0] == '\0';
     c->is_legacy = legacy_is_dir(c->data_dir);
     return !c->is_open || c->insecure || c->is_legacy ||
-           yaml_fail(
-               in->r, in->map->line,
-               "payments would go over the network in clear (%s): 'shardgate init' makes certificates for "
-               "the key tls; 'insecure: yes' leaves it so",
-               open);
+           yaml_fail(in->r, in->map->line,
+                     "payments would cross the network unencrypted (%s). Set tls with certificates from "
+                     "'shardgate init', or set 'insecure: yes' to allow this",
+                     open);
 }
 
 /* --- Numbers -------------------------------------------------------------------------------------- */
@@ -291,7 +291,7 @@ static bool check_key_command(const struct key_input *in)
     }
     if (c->key_file[0] != '\0') {
         return yaml_fail(in->r, in->node->line,
-                         "key_command: the key comes from one place: leave this or key_file out");
+                         "key_command: cannot be combined with key_file. Remove one of them");
     }
     return c->key_command[0][0] == '/' || yaml_fail(in->r, in->node->line, "%s", in->key->invalid);
 }
@@ -310,9 +310,9 @@ static bool begins(struct span text, const char *with)
 static bool check_traces_url(const struct key_input *in)
 {
     return begins(in->node->text, "http://") || begins(in->node->text, "https://") ||
-           yaml_fail(in->r, in->map->line,
-                     "traces: url: the address of an OTLP collector is expected, as "
-                     "http://127.0.0.1:4318/v1/traces");
+           yaml_fail(
+               in->r, in->map->line,
+               "traces: url: expected the URL of an OTLP collector, such as http://127.0.0.1:4318/v1/traces");
 }
 
 static bool check_audit_retention(const struct key_input *in)
@@ -320,7 +320,7 @@ static bool check_audit_retention(const struct key_input *in)
     const struct node_config *c = in->object;
     return in->node == NULL || c->audit_dir[0] != '\0' ||
            yaml_fail(in->r, in->map->line,
-                     "audit_retention is for the copies in an audit_dir: name that, too");
+                     "audit_retention applies to the copies in audit_dir. Set audit_dir too");
 }
 
 static bool check_audit_targets(const struct key_input *in)
@@ -329,19 +329,17 @@ static bool check_audit_targets(const struct key_input *in)
     const char *udp = strncmp(c->syslog, "udp://", 6) == 0 ? c->syslog + 6 : NULL;
     if (c->syslog[0] != '\0' && c->syslog[0] != '/' &&
         (udp == NULL || strrchr(udp, ':') == NULL || strrchr(udp, ':') == udp)) {
-        return yaml_fail(in->r, in->map->line,
-                         "audit_export: syslog: /dev/log or udp://HOST:PORT is expected");
+        return yaml_fail(in->r, in->map->line, "audit_export: syslog: expected /dev/log or udp://HOST:PORT");
     }
     return c->file[0] != '\0' || c->syslog[0] != '\0' ||
-           yaml_fail(in->r, in->map->line, "audit_export: name a file, a syslog, or both");
+           yaml_fail(in->r, in->map->line, "audit_export: set file, syslog or both");
 }
 
 static bool check_intake_dirs(const struct key_input *in)
 {
     const struct intake_config *c = in->object;
     return (strcmp(c->dir, c->done_dir) != 0 && strcmp(c->dir, c->failed_dir) != 0) ||
-           yaml_fail(in->r, in->map->line,
-                     "intake: dir: files leave it for done_dir or failed_dir, which are others");
+           yaml_fail(in->r, in->map->line, "intake: dir: must differ from done_dir and failed_dir");
 }
 
 static bool read_lenient(const struct key_input *in)
@@ -373,8 +371,7 @@ static bool read_service(const struct key_input *in)
     }
     (void)snprintf(c->as, sizeof c->as, "service/%.*s", (int)service.n, (const char *)service.p);
     return catalog_is_name(service) ||
-           yaml_fail(in->r, in->map->line,
-                     "intake: as: the name of one of the cluster's services is expected");
+           yaml_fail(in->r, in->map->line, "intake: as: expected the name of one of the cluster's services");
 }
 
 #define ROWS_AS_KEYS
@@ -402,8 +399,8 @@ enum sg_err node_config_load(const char *path, struct node_config *out, char *wh
     enum sg_err err = text_file_read(path, &text, why, why_size);
     memset(out, 0, sizeof *out);
     if (err == SG_NOTFOUND) {
-        (void)snprintf(why, why_size, "%s: there is no such file: name the one that describes this node",
-                       path);
+        (void)snprintf(why, why_size,
+                       "%s: the file does not exist. Give the path of this node's configuration file", path);
     }
     if (err == SG_OK) {
         err = node_config_read(path, span_bytes(&text), out, why, why_size);

@@ -67,8 +67,8 @@ static bool check_window_name(const struct key_input *in)
     char name[NAME_SIZE_MAX + 1];
     return !is_name_by_hand(window->name) ||
            yaml_fail(in->r, in->node->line,
-                     "window %s: M and a number is the name of a close by hand, which would take this one's "
-                     "place: name it otherwise (SD1, ND)",
+                     "window %s: M followed by a number is reserved for manual closes. Choose another name, "
+                     "such as SD1 or ND",
                      span_cstr(window->name, name, sizeof name));
 }
 
@@ -88,7 +88,7 @@ static bool read_missed(const struct key_input *in)
     if (text.n != sizeof late - 1 + 5 || memcmp(text.p, late, sizeof late - 1) != 0 ||
         !yaml_clock_text(span_of(text.p + sizeof late - 1, 5), &s->late_until_minute)) {
         return yaml_fail(in->r, in->node->line,
-                         "missed_window: next_window, hold or \"upload_late_until HH:MM\" is expected");
+                         "missed_window: expected next_window, hold or \"upload_late_until HH:MM\"");
     }
     s->missed = MISSED_UPLOAD_LATE_UNTIL;
     return true;
@@ -138,7 +138,7 @@ static bool read_percent(const struct key_input *in)
     }
     *(uint32_t *)in->member = number;
     return (good && number > 0 && number <= RATE_MAX) ||
-           yaml_fail(in->r, in->node->line, "return_rates: %s: 0.01 to 100 percent are expected",
+           yaml_fail(in->r, in->node->line, "return_rates: %s: expected a percentage from 0.01 to 100",
                      in->key->name);
 }
 
@@ -155,7 +155,7 @@ static void print_percent(struct yaml_writer *w, const struct key *key, const vo
 static bool check_stream_name(const struct key_input *in)
 {
     return in->pair->key.n <= STREAM_NAME_SIZE_MAX ||
-           yaml_fail(in->r, in->pair->line, "streams: a name has at most %d characters",
+           yaml_fail(in->r, in->pair->line, "streams: a name can have at most %d characters",
                      STREAM_NAME_SIZE_MAX);
 }
 
@@ -173,8 +173,8 @@ bool secs_yaml_read(const struct key_input *in)
         sec = sec != SEC_NONE ? sec : sec_parse_passed(names[i]);
         if (sec == SEC_NONE) {
             return yaml_fail(in->r, in->node->line,
-                             "sec: one or more of " SECS_TEXT " are expected, or of " SECS_PASSED_TEXT
-                             " where foreign_batches: pass lets these in");
+                             "sec: expected one or more of " SECS_TEXT
+                             ". With foreign_batches: pass, " SECS_PASSED_TEXT " are also allowed");
         }
         *out |= 1u << sec;
     }
@@ -212,8 +212,8 @@ static bool read_after(const struct key_input *in)
     out->deletes = span_is(after, "delete");
     return out->deletes || span_is(after, "keep") ||
            yaml_fail(in->r, in->node->line,
-                     "after: keep, delete or 'move DIRECTORY' is expected: what becomes of the bank's copy "
-                     "once a file is stored here");
+                     "after: expected keep, delete or 'move DIRECTORY' (what to do with the bank's copy once "
+                     "a file is stored)");
 }
 
 static void print_after(struct yaml_writer *w, const struct key *key, const void *object)
@@ -252,7 +252,7 @@ static bool read_lenient(const struct key_input *in)
         }
         if (bit == SLIPS_COUNT) {
             return yaml_fail(in->r, in->node->line,
-                             "inbound_lenient: these can be forgiven: %s, %s, %s, %s, %s, %s", slips[0],
+                             "inbound_lenient: unknown rule; expected %s, %s, %s, %s, %s or %s", slips[0],
                              slips[1], slips[2], slips[3], slips[4], slips[5]);
         }
         s->inbound_strict &= ~(1u << bit);

@@ -39,7 +39,7 @@ bool text_file_is_guarded(const char *path, char *why, size_t why_size)
     if (stat(path, &st) != 0 || (st.st_mode & S_IWOTH) == 0) {
         return true;
     }
-    (void)snprintf(why, why_size, "%s: everybody may write to it: 'chmod o-w' it, and look at what it says",
-                   path);
+    (void)snprintf(why, why_size,
+                   "%s: the file is world-writable. Run 'chmod o-w' on it, and check its contents", path);
     return false;
 }

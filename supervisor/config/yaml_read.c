@@ -27,7 +27,7 @@ bool yaml_keys(struct yaml_reader *r, const struct yaml_node *n, const char *wha
         return false;
     }
     if (n->kind != YAML_MAP) {
-        return yaml_fail(r, n->line, "%s: keys with values are expected here", what);
+        return yaml_fail(r, n->line, "%s: expected a map of keys and values", what);
     }
     for (size_t i = 0; i < n->count; i++) {
         const char *const *k = known;
@@ -43,12 +43,11 @@ bool yaml_keys(struct yaml_reader *r, const struct yaml_node *n, const char *wha
             return near != NULL
                        ? yaml_fail(r, n->pairs[i].line, "%s: unknown key %s: did you mean %s?", what, key,
                                    near)
-                       : yaml_fail(r, n->pairs[i].line, "%s: unknown key %s: known are %s", what, key, all);
+                       : yaml_fail(r, n->pairs[i].line, "%s: unknown key %s. Valid keys: %s", what, key, all);
         }
         for (size_t j = 0; j < i; j++) {
             if (span_eq(n->pairs[j].key, n->pairs[i].key)) {
-                return yaml_fail(r, n->pairs[i].line,
-                                 "%s: key %s stands here for the second time (first in line %zu)", what, key,
+                return yaml_fail(r, n->pairs[i].line, "%s: duplicate key %s (first on line %zu)", what, key,
                                  n->pairs[j].line);
             }
         }
@@ -59,10 +58,10 @@ bool yaml_keys(struct yaml_reader *r, const struct yaml_node *n, const char *wha
 bool yaml_is_name(struct yaml_reader *r, size_t line, const char *prefix, struct span name)
 {
     char text[NAME_SIZE_MAX + 1];
-    return catalog_is_name(name) ||
-           yaml_fail(r, line,
-                     "%s%s: a name has 1 to %d of A-Z a-z 0-9 - _ . and begins with a letter or digit",
-                     prefix, span_cstr(name, text, sizeof text), NAME_SIZE_MAX);
+    return catalog_is_name(name) || yaml_fail(r, line,
+                                              "%s%s: a name must have 1 to %d letters, digits, '-', '_' or "
+                                              "'.', and start with a letter or digit",
+                                              prefix, span_cstr(name, text, sizeof text), NAME_SIZE_MAX);
 }
 
 const struct yaml_node *yaml_get(const struct yaml_node *map, const char *key)
@@ -85,10 +84,10 @@ static const struct yaml_node *scalar(struct yaml_reader *r, const struct yaml_n
         return NULL;
     }
     if (n == NULL && required) {
-        (void)yaml_fail(r, map->line, "the key %s is missing here", key);
+        (void)yaml_fail(r, map->line, "missing required key %s", key);
     }
     if (n != NULL && n->kind != YAML_SCALAR) {
-        (void)yaml_fail(r, n->line, "%s: a single value is expected", key);
+        (void)yaml_fail(r, n->line, "%s: expected a single value", key);
         return NULL;
     }
     return n;
@@ -113,7 +112,8 @@ bool yaml_text(struct yaml_reader *r, const struct yaml_node *map, const char *k
         return !r->failed;
     }
     if (n->text.n == 0 || n->text.n > max) {
-        return yaml_fail(r, n->line, "%s: %zu characters; 1 to %zu are allowed", key, n->text.n, max);
+        return yaml_fail(r, n->line, "%s: the length is %zu, but must be 1 to %zu characters", key, n->text.n,
+                         max);
     }
     *out = n->text;
     return is_printable(r, n, key);
@@ -143,8 +143,8 @@ bool yaml_number(struct yaml_reader *r, const struct yaml_node *map, const char 
         return !r->failed;
     }
     if (!leading_number(n->text, &number, &rest) || rest.n > 0 || number < min || number > max) {
-        return yaml_fail(r, n->line, "%s: a number from %llu to %llu is expected", key,
-                         (unsigned long long)min, (unsigned long long)max);
+        return yaml_fail(r, n->line, "%s: expected a number from %llu to %llu", key, (unsigned long long)min,
+                         (unsigned long long)max);
     }
     *out = number;
     return true;
@@ -158,7 +158,7 @@ bool yaml_bool(struct yaml_reader *r, const struct yaml_node *map, const char *k
     }
     *out = span_is(n->text, "true") || span_is(n->text, "yes");
     return *out || span_is(n->text, "false") || span_is(n->text, "no") ||
-           yaml_fail(r, n->line, "%s: yes or no is expected", key);
+           yaml_fail(r, n->line, "%s: expected yes or no", key);
 }
 
 static bool two_digits(const uint8_t *p, int max, int *out)
@@ -191,7 +191,7 @@ bool yaml_clock(struct yaml_reader *r, const struct yaml_node *map, const char *
         return !r->failed;
     }
     if (!yaml_clock_text(n->text, out)) {
-        return yaml_fail(r, n->line, "%s: a local time as \"HH:MM\" is expected (in quotes)", key);
+        return yaml_fail(r, n->line, "%s: expected a local time as \"HH:MM\" (in quotes)", key);
     }
     return true;
 }
@@ -227,10 +227,10 @@ bool yaml_duration(struct yaml_reader *r, const struct yaml_node *map, const cha
         return !r->failed;
     }
     if (!with_unit(n->text, units, &ms)) {
-        return yaml_fail(r, n->line, "%s: a time such as 250ms, 2s, 5m or 24h is expected", key);
+        return yaml_fail(r, n->line, "%s: expected a duration such as 250ms, 2s, 5m or 24h", key);
     }
     if (ms > DURATION_MAX_MS) {
-        return yaml_fail(r, n->line, "%s: at most 366 days (8784h)", key);
+        return yaml_fail(r, n->line, "%s: must be at most 366 days (8784h)", key);
     }
     *out_ms = (int64_t)ms;
     return true;
@@ -247,8 +247,8 @@ bool yaml_days(struct yaml_reader *r, const struct yaml_node *map, const char *k
         return !r->failed;
     }
     if (!with_unit(n->text, units, &days) || days < min || days > max) {
-        return yaml_fail(r, n->line, "%s: a number of days such as 2557d is expected, from %ud to %ud", key,
-                         min, max);
+        return yaml_fail(r, n->line, "%s: expected a number of days from %ud to %ud, such as 2557d", key, min,
+                         max);
     }
     *out = (uint32_t)days;
     return true;
@@ -268,11 +268,11 @@ bool yaml_rate(struct yaml_reader *r, const struct yaml_node *map, const char *k
         return true;
     }
     if (!with_unit(n->text, units, out_bytes)) {
-        return yaml_fail(r, n->line, "%s: a rate such as 256KiB/s, 1MiB/s or none is expected", key);
+        return yaml_fail(r, n->line, "%s: expected a rate such as 256KiB/s or 1MiB/s, or none", key);
     }
     if (*out_bytes == 0) { /* As a number it means none: the opposite of what was written. */
         return yaml_fail(r, n->line,
-                         "%s: 0 would let nothing through: write none for no limit, or at least %dB/s", key,
+                         "%s: 0 would block all uploads. Use none for no limit, or at least %dB/s", key,
                          RATE_LIMIT_MIN_BYTES);
     }
     return true;
@@ -288,7 +288,7 @@ bool yaml_size(struct yaml_reader *r, const struct yaml_node *map, const char *k
         return !r->failed;
     }
     return with_unit(n->text, units, out_bytes) ||
-           yaml_fail(r, n->line, "%s: a size such as 64GiB or 512MiB is expected", key);
+           yaml_fail(r, n->line, "%s: expected a size such as 64GiB or 512MiB", key);
 }
 
 bool yaml_choice(struct yaml_reader *r, const struct yaml_node *map, const char *key,
@@ -307,7 +307,7 @@ bool yaml_choice(struct yaml_reader *r, const struct yaml_node *map, const char 
         }
     }
     list_words(words, all, sizeof all);
-    return yaml_fail(r, n->line, "%s: one of %s is expected", key, all);
+    return yaml_fail(r, n->line, "%s: expected one of %s", key, all);
 }
 
 bool yaml_texts(struct yaml_reader *r, const struct yaml_node *map, const char *key, size_t max,
@@ -324,12 +324,12 @@ bool yaml_texts(struct yaml_reader *r, const struct yaml_node *map, const char *
         return yaml_text(r, map, key, true, max_chars, *out);
     }
     if (n->kind != YAML_LIST || n->count > max) {
-        return yaml_fail(r, n->line, "%s: a list of at most %zu is expected", key, max);
+        return yaml_fail(r, n->line, "%s: expected a list of at most %zu items", key, max);
     }
     *out = arena_array(r->arena, n->count, sizeof **out);
     for (size_t i = 0; i < n->count; i++) {
         if (n->items[i]->kind != YAML_SCALAR || n->items[i]->text.n == 0 || n->items[i]->text.n > max_chars) {
-            return yaml_fail(r, n->items[i]->line, "%s: a text of 1 to %zu characters is expected", key,
+            return yaml_fail(r, n->items[i]->line, "%s: expected a string of 1 to %zu characters", key,
                              max_chars);
         }
         if (!is_printable(r, n->items[i], key)) {

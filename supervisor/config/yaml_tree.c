@@ -68,8 +68,8 @@ static bool next_event(struct loader *l, yaml_event_t *event)
         return true;
     }
     mem_require(l->parser.error != YAML_MEMORY_ERROR);
-    return yaml_fail(l->r, l->parser.problem_mark.line + 1, "this is not YAML: %s",
-                     l->parser.problem == NULL ? "it cannot be parsed" : l->parser.problem);
+    return yaml_fail(l->r, l->parser.problem_mark.line + 1, "invalid YAML: %s",
+                     l->parser.problem == NULL ? "syntax error" : l->parser.problem);
 }
 
 static struct yaml_node *node_new(struct loader *l, enum yaml_kind kind, const yaml_event_t *event)
@@ -158,7 +158,7 @@ static struct yaml_node *load_map(struct loader *l, const yaml_event_t *first, u
         key = load_value(l, &event, depth);
         yaml_event_delete(&event);
         if (key == NULL || key->kind != YAML_SCALAR) {
-            (void)yaml_fail(l->r, pair.line, "a key must be plain text");
+            (void)yaml_fail(l->r, pair.line, "a key must be a plain string");
             return NULL;
         }
         pair.key = key->text;
@@ -183,10 +183,11 @@ static bool count_in(struct loader *l, struct extent more, unsigned depth, size_
     l->seen.text_bytes += more.text_bytes;
     l->seen.depth = depth + more.depth > l->seen.depth ? depth + more.depth : l->seen.depth;
     if (l->seen.depth >= CONFIG_DEPTH_MAX) {
-        return yaml_fail(l->r, line, "the file is nested too deep: the limit is %d levels", CONFIG_DEPTH_MAX);
+        return yaml_fail(l->r, line, "the file is nested too deeply; the limit is %d levels",
+                         CONFIG_DEPTH_MAX);
     }
     if (l->seen.nodes > CONFIG_VALUES_MAX) {
-        return yaml_fail(l->r, line, "the file has more than %d keys and values: split it into several files",
+        return yaml_fail(l->r, line, "the file has more than %d keys and values. Split it into several files",
                          CONFIG_VALUES_MAX);
     }
     return !l->r->takes_aliases || l->seen.text_bytes <= CONFIG_SIZE_MAX_BYTES ||
@@ -200,7 +201,7 @@ static struct yaml_node *load_alias(struct loader *l, const yaml_event_t *event,
     const char *name = (const char *)event->data.alias.anchor;
 
     if (!l->r->takes_aliases) {
-        (void)yaml_fail(l->r, line, "aliases are not allowed: write the value out");
+        (void)yaml_fail(l->r, line, "YAML aliases are not allowed. Write out the value");
         return NULL;
     }
     for (size_t i = l->anchors_count; i-- > 0;) {
@@ -271,7 +272,7 @@ static struct yaml_node *load_document(struct loader *l)
         if (type == YAML_SCALAR_EVENT || type == YAML_MAPPING_START_EVENT ||
             type == YAML_SEQUENCE_START_EVENT || type == YAML_ALIAS_EVENT) {
             if (root != NULL) {
-                (void)yaml_fail(l->r, event.start_mark.line + 1, "only one document is allowed");
+                (void)yaml_fail(l->r, event.start_mark.line + 1, "only one YAML document is allowed");
             } else {
                 root = load_value(l, &event, 0);
             }
@@ -295,7 +296,7 @@ struct yaml_node *yaml_load(struct yaml_reader *r, struct span text)
     struct yaml_node *root;
 
     if (text.n > CONFIG_SIZE_MAX_BYTES) {
-        (void)yaml_fail(r, 1, "the file has %zu bytes; %u are allowed", text.n, CONFIG_SIZE_MAX_BYTES);
+        (void)yaml_fail(r, 1, "the file has %zu bytes; the limit is %u", text.n, CONFIG_SIZE_MAX_BYTES);
         return NULL;
     }
     mem_require(yaml_parser_initialize(&l.parser) != 0); /* It has no other reason to fail. */

@@ -52,11 +52,11 @@ static struct span text_of(struct reading *r, const json_t *o, const char *membe
         return span_str(digits);
     }
     if (value != NULL && !json_is_string(value) && !json_is_null(value)) {
-        fail(r, member, "a text or a whole number is expected");
+        fail(r, member, "expected a string or an integer");
     }
     for (size_t i = 0; i < text.n; i++) {
         if (text.p[i] < ' ' || text.p[i] > '~') {
-            fail(r, member, "files have printable ASCII characters only");
+            fail(r, member, "only printable ASCII characters are allowed");
             return SPAN_NONE;
         }
     }
@@ -74,7 +74,7 @@ static void put(struct reading *r, const json_t *o, const char *member, enum ach
     char digits[24];
     struct span text = text_of(r, o, member, digits);
     if (text.n > f->size && fit == FIT_WHOLE) {
-        fail(r, member, "up to %u characters are expected", f->size);
+        fail(r, member, "too long; the character limit is %u", f->size);
         return;
     }
     put_text(r->record + f->start - 1, f->size, span_of(text.p, text.n < f->size ? text.n : f->size));
@@ -90,7 +90,7 @@ static uint64_t put_number(struct reading *r, const json_t *o, const char *membe
     uint64_t n = 0;
     for (size_t i = 0; i < text.n; i++) {
         if (text.p[i] < '0' || text.p[i] > '9' || text.n > f->size) {
-            fail(r, member, "up to %u digits are expected", f->size);
+            fail(r, member, "expected only digits, at most %u", f->size);
             return 0;
         }
         n = n * 10 + (uint64_t)(text.p[i] - '0');
@@ -110,7 +110,7 @@ static void put_bank(struct reading *r, const json_t *o, const char *member, enu
         text = span_of(text.p + 1, text.n - 1);
     }
     if (text.n == 0 || text.n > f->size) {
-        fail(r, member, "1 to %u characters are expected", f->size);
+        fail(r, member, "expected 1 to %u characters", f->size);
         return;
     }
     put_text(r->record + f->start - 1 + f->size - text.n, text.n, text);
@@ -125,7 +125,7 @@ static void put_time(struct reading *r, const json_t *o, const char *member, enu
     struct span text = text_of(r, o, member, digits);
     bool is_long = text.n >= 20 && text.p[4] == '-' && text.p[10] == 'T';
     if (text.n != 0 && text.n != f->size && !is_long) {
-        fail(r, member, "%u digits are expected, or a time as 2026-11-30T14:00:00Z", f->size);
+        fail(r, member, "expected %u digits, or a timestamp such as 2026-11-30T14:00:00Z", f->size);
         return;
     }
     for (size_t i = 0; i < f->size && text.n > 0; i++) {
@@ -154,7 +154,7 @@ static void end(struct reading *r)
 static void judge_part(struct reading *r, const json_t *o, const char *member)
 {
     if (!json_is_object(o)) {
-        fail(r, member, "an object that has it is expected");
+        fail(r, member, "expected an object with this field");
     }
 }
 
@@ -206,7 +206,7 @@ static const json_t *addenda_of(struct reading *r, const json_t *o)
     for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++) {
         const json_t *one = json_object_get(o, foreign[i]);
         if (one != NULL && !json_is_null(one)) {
-            fail(r, foreign[i], "such addenda are not taken as JSON: hand the file in as NACHA text");
+            fail(r, foreign[i], "this addenda type is not supported in JSON. Submit the file as NACHA text");
         }
     }
     const json_t *list = json_object_get(o, "addenda05");
@@ -278,10 +278,11 @@ static void write_batch(struct reading *r, const json_t *o, size_t place, struct
 
     (void)snprintf(r->where, sizeof r->where, "batches[%zu]", place);
     if (offset != NULL && !json_is_null(offset)) {
-        fail(r, "offset", "it is not added here: 'balanced: true' of the shard balances each batch");
+        fail(r, "offset",
+             "not supported. Set 'balanced: true' on the shard to add an offset entry to each batch");
     }
     if (json_array_size(entries) == 0) {
-        fail(r, "entryDetails", "a list of entries is expected");
+        fail(r, "entryDetails", "expected a list of entries");
         return;
     }
     (void)snprintf(r->where, sizeof r->where, "batches[%zu].batchHeader", place);
@@ -332,7 +333,8 @@ enum sg_err ach_json_read(struct span text, struct bytes *out, char *why, size_t
     struct sums sums = {0};
     json_error_t error;
     if (has_many_parts(text)) {
-        (void)snprintf(why, why_size, "more than %d objects and lists: hand the file in as NACHA text",
+        (void)snprintf(why, why_size,
+                       "the JSON has more than %d objects and lists. Submit the file as NACHA text",
                        ACH_JSON_PARTS_MAX);
         return SG_INVALID;
     }
@@ -342,15 +344,16 @@ enum sg_err ach_json_read(struct span text, struct bytes *out, char *why, size_t
     const json_t *batch;
 
     if (o == NULL) {
-        (void)snprintf(why, why_size, "it is neither NACHA text nor JSON: line %d, column %d: %s", error.line,
+        (void)snprintf(why, why_size,
+                       "the file is neither NACHA text nor valid JSON (line %d, column %d: %s)", error.line,
                        error.column, error.text);
         return SG_INVALID;
     }
     if (json_array_size(json_object_get(o, "IATBatches")) > 0) {
-        fail(&r, "IATBatches", "such batches are not taken as JSON: hand the file in as NACHA text");
+        fail(&r, "IATBatches", "IAT batches are not supported in JSON. Submit the file as NACHA text");
     }
     if (json_array_size(batches) == 0) {
-        fail(&r, "batches", "a list of batches is expected");
+        fail(&r, "batches", "expected a list of batches");
     }
     write_header(&r, json_object_get(o, "fileHeader"));
     json_array_foreach(batches, i, batch)

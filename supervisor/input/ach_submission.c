@@ -95,30 +95,31 @@ struct result ach_result_of_rest(struct result *first, const struct ach_intake *
     if ((first->verdict == ACCEPTED || first->verdict == FOLDED) && !is_over(first)) {
         return (struct result){.verdict = NOT_SENT};
     }
-    struct span reason = span_str("not sent, as the first payment of the file was not taken");
+    struct span reason = span_str("not sent, because the file's first payment was not accepted");
     enum verdict verdict = first->verdict == UNKNOWN ? UNAVAILABLE : first->verdict;
     if (is_over(first)) {
-        reason = span_str(arena_printf(a,
-                                       "not sent, as the first payment of the file is %s; what was "
-                                       "taken of the file before goes on unless it is cancelled, too: "
-                                       "'shardgate transfers cancel %s'",
-                                       submit_state_name(first->state), in->id));
+        reason = span_str(arena_printf(
+            a,
+            "not sent, because the file's first payment is %s. Payments accepted from this file earlier will "
+            "still be sent, unless you cancel them with 'shardgate transfers cancel %s'",
+            submit_state_name(first->state), in->id));
         verdict = REJECTED;
     } else if (first->verdict == REJECTED && first->code == REJECT_TOO_OLD) {
         /* No word of another modifier: under that the same file would be paid again. */
-        reason = span_str(REASON_TOO_OLD "not sent, as this file was accepted before: see its first payment");
+        reason = span_str(REASON_TOO_OLD
+                          "not sent, because this file was already accepted; see its first payment");
         return (struct result){.verdict = REJECTED, .reason = reason, .code = REJECT_TOO_OLD};
     } else if (first->code == REJECT_ID_USED && ach_is_other_company(first->more_errors)) {
         first->reason = span_str(REASON_ID_USED "with other content: " ACH_OTHER_COMPANY);
     } else if (first->verdict == REJECTED && first->duplicate_of.n == 0) {
         const char *ids =
             in->shard_key[0] != '\0'
-                ? "a file comes again with the payments and the shard key that it had, and another "
-                  "one needs another id; before a corrected one is sent under another"
-                : "ids are made of the file's origin, date, time and modifier: another file needs "
-                  "another modifier; before a corrected one is sent with another";
+                ? "a retry needs the same payments and shard key, and a different file needs a new ID. "
+                  "Before you send a corrected file with a new ID"
+                : "payment IDs come from the file's origin, date, time and modifier, so a different file "
+                  "needs a new modifier. Before you send a corrected file with a new modifier";
         first->reason =
-            span_str(arena_printf(a, "%.*s (%s, 'shardgate transfers cancel %s')", (int)first->reason.n,
+            span_str(arena_printf(a, "%.*s (%s, run 'shardgate transfers cancel %s')", (int)first->reason.n,
                                   (const char *)first->reason.p, ids, in->id));
     }
     return (struct result){.verdict = verdict, .reason = reason};

@@ -41,10 +41,9 @@ const struct result *ach_submission_report(const struct ach_submission *s, ach_f
 
 /* Return true if the further errors of a first payment say that the file's id belongs to another company's file. */
 bool ach_is_other_company(struct span more_errors);
-#define ACH_OTHER_COMPANY                                                                             \
-    "another company's file has the same id. Do not cancel that one: give this file another file ID " \
-    "modifier, or "                                                                                   \
-    "in the achgateway API another id"
+#define ACH_OTHER_COMPANY                                                                                  \
+    "another company's file has the same ID. Do not cancel that file. Give this file a different file ID " \
+    "modifier, or a different ID in the achgateway API"
 
 /* The same decisions, for a sender that does not hold the whole file. */
 

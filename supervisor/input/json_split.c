@@ -158,9 +158,9 @@ static const char *separator(struct json_split *s)
     }
     s->ended = true;
     if (at == s->text.n || s->text.p[at] != ']') {
-        return "a comma or ] is missing behind it";
+        return "expected a comma or ] after this element";
     }
-    return skip_blanks(s->text, at + 1) == s->text.n ? NULL : "something stands behind the array";
+    return skip_blanks(s->text, at + 1) == s->text.n ? NULL : "unexpected text after the array";
 }
 
 static bool next_element(struct json_split *s, struct json_piece *out)
@@ -171,14 +171,14 @@ static bool next_element(struct json_split *s, struct json_piece *out)
     if (s->at < s->text.n && s->text.p[s->at] == ']') {
         bool alone = skip_blanks(s->text, s->at + 1) == s->text.n;
         s->ended = true;
-        return alone ? false : piece(s, s->text.n, "something stands behind the array", out);
+        return alone ? false : piece(s, s->text.n, "unexpected text after the array", out);
     }
     end = s->at < s->text.n ? json_value_end(s->text, s->at) : 0;
     if (end == 0) {
-        return piece(s, s->text.n, "the array ends in the middle", out);
+        return piece(s, s->text.n, "the array is truncated", out);
     }
     if (end == s->at) {
-        return piece(s, s->text.n, "an element is missing here: there is a comma too many", out);
+        return piece(s, s->text.n, "an array element is missing (extra comma)", out);
     }
     (void)piece(s, end, NULL, out);
     out->fault = separator(s);

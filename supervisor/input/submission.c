@@ -179,8 +179,9 @@ static void take_results(struct submission *s, struct submit_batch *b, size_t fr
                                    .field = r->field,
                                    .duplicate_of = arena_dup(&b->arena, r->duplicate_of),
                                    .more_errors = arena_dup(&b->arena, r->more_errors)}
-                 : (struct result){.verdict = UNKNOWN,
-                                   .reason = span_str("the answer was for another id: submit it again")};
+                 : (struct result){
+                       .verdict = UNKNOWN,
+                       .reason = span_str("the response was for a different ID. Submit the payment again")};
     }
 }
 
@@ -194,23 +195,26 @@ size_t submission_take(struct submission *s, struct submit_batch *b, size_t from
         return from + n;
     }
     enum verdict verdict = reply->err == SG_OK ? UNKNOWN : verdict_of_err(reply->err);
-    struct span why = reply->err == SG_OK ? span_str("the answer has another number of results: submit again")
-                                          : arena_dup(&b->arena, reply->text);
+    struct span why =
+        reply->err == SG_OK
+            ? span_str("the response has the wrong number of results. Submit the payments again")
+            : arena_dup(&b->arena, reply->text);
     if (s->is_dry_run && (verdict == UNKNOWN || reply->err == SG_INVALID)) {
         /* A dry run leaves nothing in doubt. A node that does not know dry runs takes the request for invalid. */
         verdict = UNAVAILABLE;
         why = span_str(
             reply->err == SG_INVALID
                 ? "not checked: a dry run needs version 0.3.0 or later on this node and on the shard's leader"
-                : "not checked: the shard's leader did not answer");
+                : "not checked: the shard's leader did not respond");
     }
     decide(s, b, from, from + n, (struct result){.verdict = verdict, .reason = why});
     if (verdict == REFUSED) {
         b->stop = (struct result){.verdict = REFUSED, .reason = why};
     } else if (verdict == UNAVAILABLE || verdict == UNKNOWN) {
-        b->stop =
-            (struct result){.verdict = UNAVAILABLE,
-                            .reason = span_str("not sent, because the shard did not answer an earlier part")};
+        b->stop = (struct result){
+            .verdict = UNAVAILABLE,
+            .reason =
+                span_str("not sent, because the shard did not respond to an earlier part of the submission")};
     }
     return submission_skip(s, b, from + n);
 }

@@ -45,14 +45,14 @@ static struct json_member member_of(const char *key, const json_t *value)
 
 static bool expected(struct reading *r, const struct transfer_field_info *f, const char *what)
 {
-    return rejection_add(r->errors, f->field, "%s: %s is expected", f->name, what);
+    return rejection_add(r->errors, f->field, "%s: expected %s", f->name, what);
 }
 
 static bool read_text(struct reading *r, const struct transfer_field_info *f, const struct json_member *m,
                       struct span *out)
 {
     if (m->kind != JSON_KIND_TEXT) {
-        return expected(r, f, "a text in quotes");
+        return expected(r, f, "a string");
     }
     *out = arena_dup(r->arena, m->text);
     return true;
@@ -62,7 +62,7 @@ static bool read_texts(struct reading *r, const struct transfer_field_info *f, c
 {
     size_t count = json_array_size(m->value);
     if (!json_is_array(m->value) || count > TRANSFER_ADDENDA_MAX) {
-        return rejection_add(r->errors, f->field, "%s: a list of at most %d texts is expected", f->name,
+        return rejection_add(r->errors, f->field, "%s: expected a list of at most %d strings", f->name,
                              TRANSFER_ADDENDA_MAX);
     }
     struct span *texts = arena_array(r->arena, count, sizeof *texts);
@@ -93,7 +93,7 @@ static bool read_aba(struct reading *r, const struct transfer_field_info *f, con
     out->n = 0; /* A payment with a bad routing number is not for the default one. */
     if (m->kind != JSON_KIND_TEXT) {
         return rejection_add(r->errors, f->field,
-                             "%s: nine digits in quotes are expected (a number would lose leading zeros)",
+                             "%s: expected nine digits in quotes (a JSON number would lose leading zeros)",
                              f->name);
     }
     return aba_parse(m->text, out, &why) == SG_OK ||
@@ -114,7 +114,7 @@ static bool read_choice(struct reading *r, const struct transfer_field_info *f, 
 {
     struct transfer *t = &r->item->transfer;
     if (m->kind != JSON_KIND_TEXT) {
-        return expected(r, f, "a text in quotes");
+        return expected(r, f, "a string");
     }
     if (f->type == FIELD_TYPE_SEC) {
         t->sec = sec_parse(m->text);
@@ -147,14 +147,15 @@ static bool read_field(struct reading *r, const struct transfer_field_info *f, c
         return read_aba(r, f, m, at);
     case FIELD_TYPE_DAY:
         return m->kind != JSON_KIND_TEXT
-                   ? expected(r, f, "a text in quotes")
-                   : day_parse(m->text, at) == SG_OK || expected(r, f, "a day like 2026-11-23");
+                   ? expected(r, f, "a string")
+                   : day_parse(m->text, at) == SG_OK || expected(r, f, "a date such as 2026-11-23");
     case FIELD_TYPE_CENTS:
         r->has_amount = true;
         ((struct cents *)at)->n = m->whole;
         return m->kind == JSON_KIND_WHOLE ||
                rejection_add(r->errors, f->field,
-                             "%s: whole cents are expected, as a number without point or exponent", f->name);
+                             "%s: expected whole cents, as a number without a decimal point or exponent",
+                             f->name);
     case FIELD_TYPE_FLAG:
         *(bool *)at = m->flag;
         return m->kind == JSON_KIND_FLAG || expected(r, f, "true or false");
@@ -187,8 +188,7 @@ static void unknown_key(struct reading *r, const char *name)
     if (near != NULL) {
         rejection_add(r->errors, FIELD_NONE, "unknown key %.64s: did you mean %s?", name, near);
     } else {
-        rejection_add(r->errors, FIELD_NONE, "unknown key %.64s: leave it out, or put it into metadata",
-                      name);
+        rejection_add(r->errors, FIELD_NONE, "unknown key %.64s: remove it, or move it into metadata", name);
     }
 }
 
@@ -242,7 +242,7 @@ static void check(struct reading *r)
     }
     if (t->routing_number.n == 0) {
         rejection_add(errors, FIELD_ROUTING_NUMBER,
-                      "routing_number is missing: give it here, or for all with --shard");
+                      "routing_number is missing: set it in the payment, or for all payments with --shard");
     }
     transfer_check_asked(t, errors);
 }
@@ -252,26 +252,24 @@ static bool not_json(struct reading *r, const json_error_t *error)
 {
     switch ((unsigned)json_error_code(error)) {
     case json_error_duplicate_key:
-        return rejection_add(r->errors, FIELD_NONE,
-                             "a key stands here twice (column %d): which one is meant?", error->column);
+        return rejection_add(r->errors, FIELD_NONE, "duplicate key (column %d)", error->column);
     case json_error_numeric_overflow:
         return rejection_add(r->errors, FIELD_NONE, "a number is too large (column %d)", error->column);
     case json_error_premature_end_of_input:
-        return rejection_add(r->errors, FIELD_NONE, "it ends in the middle");
+        return rejection_add(r->errors, FIELD_NONE, "the JSON is truncated");
     case json_error_null_character:
     case json_error_null_byte_in_key:
         return rejection_add(r->errors, FIELD_NONE,
-                             "\\u0000 stands in a text (column %d): no bank takes it; leave it out",
+                             "a string contains \\u0000 (column %d), which banks do not accept. Remove it",
                              error->column);
     case json_error_invalid_utf8:
         return rejection_add(r->errors, FIELD_NONE,
-                             "a byte that is no UTF-8 (column %d): save it as UTF-8, or as ASCII",
-                             error->column);
+                             "invalid UTF-8 (column %d). Save the input as UTF-8 or ASCII", error->column);
     case json_error_stack_overflow:
-        return rejection_add(r->errors, FIELD_NONE, "brackets within brackets, too deep (column %d)",
+        return rejection_add(r->errors, FIELD_NONE, "the JSON is nested too deeply (column %d)",
                              error->column);
     default:
-        return rejection_add(r->errors, FIELD_NONE, "this is not JSON (column %d)", error->column);
+        return rejection_add(r->errors, FIELD_NONE, "invalid JSON (column %d)", error->column);
     }
 }
 
@@ -283,9 +281,10 @@ static void read_transfer(struct reading *r, struct span object, const struct tr
 
     r->item->transfer = blank;
     if (object.n > TRANSFER_JSON_SIZE_MAX_BYTES) {
-        rejection_add(r->errors, FIELD_NONE,
-                      "it is larger than %u MiB: a payment has at most %d addenda and %d bytes of metadata",
-                      TRANSFER_JSON_SIZE_MAX_BYTES >> 20, TRANSFER_ADDENDA_MAX, TRANSFER_METADATA_SIZE_MAX);
+        rejection_add(
+            r->errors, FIELD_NONE,
+            "the payment is larger than %u MiB; it can have at most %d addenda and %d bytes of metadata",
+            TRANSFER_JSON_SIZE_MAX_BYTES >> 20, TRANSFER_ADDENDA_MAX, TRANSFER_METADATA_SIZE_MAX);
         return;
     }
     if (read_plain(r, object)) {
@@ -294,10 +293,10 @@ static void read_transfer(struct reading *r, struct span object, const struct tr
     }
     rejection_init(r->errors);
     if (json_has_more_values(object, TRANSFER_JSON_VALUES_MAX)) { /* The keys read so far may name it. */
-        rejection_add(
-            r->errors, FIELD_NONE,
-            "it has more than %d JSON values: a payment has at most %d addenda and %d bytes of metadata",
-            TRANSFER_JSON_VALUES_MAX, TRANSFER_ADDENDA_MAX, TRANSFER_METADATA_SIZE_MAX);
+        rejection_add(r->errors, FIELD_NONE,
+                      "the payment has more than %d JSON values; it can have at most %d addenda and %d bytes "
+                      "of metadata",
+                      TRANSFER_JSON_VALUES_MAX, TRANSFER_ADDENDA_MAX, TRANSFER_METADATA_SIZE_MAX);
         return;
     }
     r->has_amount = false;
@@ -307,7 +306,7 @@ static void read_transfer(struct reading *r, struct span object, const struct tr
     if (root == NULL) {
         (void)not_json(r, &error);
     } else if (!json_is_object(root)) {
-        rejection_add(r->errors, FIELD_NONE, "an object in braces is expected");
+        rejection_add(r->errors, FIELD_NONE, "expected a JSON object");
     } else {
         read_object(r, root);
         check(r);
@@ -341,12 +340,12 @@ struct transfer_item *transfer_list_add(struct transfer_list *l)
 enum sg_err transfer_json_begin(struct span text, struct json_split *split, char *why, size_t why_size)
 {
     if (ach_form_is_nacha(text)) {
-        (void)snprintf(why, why_size, "this is a NACHA file: only JSON is taken in this version");
+        (void)snprintf(why, why_size, "expected JSON, but this is a NACHA file");
         return SG_UNSUPPORTED;
     }
     json_split_init(split, text);
     if (split->form == JSON_FORM_EMPTY) {
-        (void)snprintf(why, why_size, "there is nothing in it: a transfer is a JSON object");
+        (void)snprintf(why, why_size, "the input is empty; expected a JSON object for each payment");
         return SG_INVALID;
     }
     return SG_OK;
@@ -359,7 +358,7 @@ static void read_piece(const struct json_piece *piece, struct aba routing_number
     *item = (struct transfer_item){.line = piece->line};
     transfer_json_read(piece->text, &of_each, a, item);
     if (piece->fault != NULL) {
-        item->reason = span_str(arena_printf(a, "%s; what follows was not read", piece->fault));
+        item->reason = span_str(arena_printf(a, "%s; the rest of the input was not read", piece->fault));
         item->field = FIELD_NONE;
         item->more_errors = SPAN_NONE;
     }
@@ -392,7 +391,8 @@ enum sg_err transfer_json_parse(struct span text, const struct transfer_usual *u
     out->is_array = split.form == JSON_FORM_ARRAY;
     while (json_split_next(&split, &piece)) {
         if (usual->count_max != 0 && out->count == usual->count_max) {
-            (void)snprintf(why, why_size, "there are more than %zu transfers: send them in parts",
+            (void)snprintf(why, why_size,
+                           "the input has more than %zu payments. Split it into smaller requests",
                            usual->count_max);
             transfer_list_release(out);
             return SG_TOOBIG;

@@ -21,6 +21,9 @@
 #define PATH_SIZE (ADDRESS_SIZE_MAX + 64)
 #define MIB (1u << 20)
 #define DAY_S 86400
+#define RENEW_CERTIFICATE                                                                              \
+    "Create a new one with 'shardgate init DIR --certificate node/NAME'; the node loads it without a " \
+    "restart"
 
 /* --- The data directory ------------------------------------------------------------------------- */
 
@@ -49,10 +52,10 @@ static bool is_shared(const struct stat *st)
 
 static void warn_of_shared_directory(const char *dir, struct findings *out)
 {
-    findings_add(
-        out, FINDING_WARN, "data directory",
-        "%s: other users can write to the data directory, and so change payments. Run 'chmod 700' on it.",
-        dir);
+    findings_add(out, FINDING_WARN, "data directory",
+                 "%s: other users can write to the data directory, so they could change payments. Run 'chmod "
+                 "700' on it.",
+                 dir);
 }
 
 static void look_at_directory(const struct node_config *c, const char *there, struct findings *out)
@@ -61,28 +64,25 @@ static void look_at_directory(const struct node_config *c, const char *there, st
     struct stat st;
 
     if (stat(there, &st) != 0) {
-        findings_add(out, FINDING_FAIL, "data directory", "%s: %s: make it, or name another one as data_dir",
+        findings_add(out, FINDING_FAIL, "data directory", "%s: %s. Create the directory, or change data_dir",
                      there, strerror(errno));
     } else if (!S_ISDIR(st.st_mode)) {
-        findings_add(out, FINDING_FAIL, "data directory", "%s is no directory: name another one as data_dir",
-                     there);
+        findings_add(out, FINDING_FAIL, "data directory", "%s is not a directory. Change data_dir", there);
     } else if (access(there, W_OK | X_OK) != 0) {
-        findings_add(
-            out, FINDING_FAIL, "data directory",
-            "%s: this user may not write there: 'chown' it to the user that shardgated runs as, and ask as "
-            "that one",
-            there);
+        findings_add(out, FINDING_FAIL, "data directory",
+                     "%s is not writable by this user. Run 'chown' to give it to the user that runs "
+                     "shardgated, and run this check as that user",
+                     there);
     } else if (strcmp(dir, there) != 0) {
-        findings_add(out, FINDING_OK, "data directory", "%s is not there yet, and can be made", dir);
+        findings_add(out, FINDING_OK, "data directory", "%s does not exist yet, but can be created", dir);
     } else if (is_shared(&st) && c->is_legacy) {
         warn_of_shared_directory(dir, out);
     } else if (is_shared(&st)) {
         findings_add(out, FINDING_FAIL, "data directory",
-                     "%s: others than its owner may write into it, so a node does not start: 'chmod 700' it",
-                     dir);
+                     "%s is writable by other users, so the node will not start. Run 'chmod 700' on it", dir);
     } else if ((st.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
         findings_add(out, FINDING_WARN, "data directory",
-                     "%s: others than its owner may look into it, and all payments are there: 'chmod 700' it",
+                     "%s is accessible to other users, and it contains all payments. Run 'chmod 700' on it",
                      dir);
     } else {
         findings_add(out, FINDING_OK, "data directory", "%s", dir);
@@ -100,23 +100,21 @@ static void look_at_file_system(const char *there, struct findings *out)
         {EXT4_SUPER_MAGIC, FINDING_OK, "ext4", ""},
         {XFS_SUPER_MAGIC, FINDING_OK, "xfs", ""},
         {BTRFS_SUPER_MAGIC, FINDING_WARN, "btrfs",
-         ": it copies what is written anew, which makes the store slow in time: 'chattr +C' the empty "
-         "directory, or "
+         ", where copy-on-write slows the store down over time. Run 'chattr +C' on the empty directory, or "
          "use ext4 or xfs"},
         {TMPFS_MAGIC, FINDING_FAIL, "tmpfs",
-         ": it is gone when the machine starts anew, and a node that forgets may not vote again: use a disk"},
+         ", which is erased at reboot. A node that loses its data cannot vote again. Use a disk"},
         {RAMFS_MAGIC, FINDING_FAIL, "ramfs",
-         ": it is gone when the machine starts anew, and a node that forgets may not vote again: use a disk"},
+         ", which is erased at reboot. A node that loses its data cannot vote again. Use a disk"},
         {NFS_SUPER_MAGIC, FINDING_FAIL, "nfs",
-         ": a store on a network's file system is damaged sooner or later: use a disk of this machine"},
+         ", a network file system, which will eventually corrupt the store. Use a local disk"},
         {SMB2_SUPER_MAGIC, FINDING_FAIL, "smb",
-         ": a store on a network's file system is damaged sooner or later: use a disk of this machine"},
+         ", a network file system, which will eventually corrupt the store. Use a local disk"},
         {CIFS_SUPER_MAGIC, FINDING_FAIL, "cifs",
-         ": a store on a network's file system is damaged sooner or later: use a disk of this machine"},
+         ", a network file system, which will eventually corrupt the store. Use a local disk"},
         {OVERLAYFS_SUPER_MAGIC, FINDING_WARN, "overlayfs",
-         ": it goes with its container: give the container a volume for data_dir"},
-        {FUSE_SUPER_MAGIC, FINDING_WARN, "fuse",
-         ": whether a flush is one there is up to its program: use a disk of this machine"},
+         ", which is deleted with the container. Mount a volume for data_dir"},
+        {FUSE_SUPER_MAGIC, FINDING_WARN, "fuse", ", where fsync may not be durable. Use a local disk"},
     };
     struct statfs fs;
 
@@ -131,7 +129,7 @@ static void look_at_file_system(const char *there, struct findings *out)
             return;
         }
     }
-    findings_add(out, FINDING_OK, "file system", "%s is on one that is not known here (type %lx)", there,
+    findings_add(out, FINDING_OK, "file system", "%s is on an unrecognized file system (type %lx)", there,
                  (unsigned long)fs.f_type);
 }
 
@@ -147,15 +145,14 @@ static void look_at_room(const char *there, struct findings *out)
     if (free_bytes < STORE_FREE_SPACE_MIN_BYTES) {
         findings_add(
             out, FINDING_FAIL, "free space",
-            "%llu MiB are free, and below %llu MiB no payment is taken: free some, or use a larger disk",
+            "%llu MiB free. No payments are accepted below %llu MiB. Free up space, or use a larger disk",
             free_mib, STORE_FREE_SPACE_MIN_BYTES / MIB);
     } else if (free_bytes < STORE_FREE_SPACE_WARN_BYTES) {
-        findings_add(
-            out, FINDING_WARN, "free space",
-            "%llu MiB are free, and below %llu MiB no payment is taken: free some while there is time",
-            free_mib, STORE_FREE_SPACE_MIN_BYTES / MIB);
+        findings_add(out, FINDING_WARN, "free space",
+                     "%llu MiB free. No payments are accepted below %llu MiB. Free up space soon", free_mib,
+                     STORE_FREE_SPACE_MIN_BYTES / MIB);
     } else {
-        findings_add(out, FINDING_OK, "free space", "%llu MiB are free", free_mib);
+        findings_add(out, FINDING_OK, "free space", "%llu MiB free", free_mib);
     }
 }
 
@@ -165,26 +162,23 @@ static void look_at_flushes(const char *there, struct findings *out)
     char why[PATH_SIZE + 128];
 
     if (disk_measure(there, FLUSH_LOOK_MS, FLUSH_LOOK_COUNT, &pace, why, sizeof why) != SG_OK) {
-        findings_add(out, FINDING_FAIL, "disk flush", "%s: a node can't store anything there", why);
+        findings_add(out, FINDING_FAIL, "disk flush", "%s. The node cannot store data there", why);
         return;
     }
     double p50 = (double)pace.p50_us / 1000;
     double worst = (double)pace.max_us / 1000;
     if (pace.p50_us >= FLUSH_SLOW_US || pace.max_us >= SLOW_MS * 1000ull) {
-        findings_add(
-            out, FINDING_WARN, "disk flush",
-            "%.1f ms, %.1f ms at worst: every payment waits for it on two nodes: use an SSD that keeps its "
-            "cache when the power fails, and let nothing else write there; 'shardgate bench disk' measures "
-            "for longer",
-            p50, worst);
+        findings_add(out, FINDING_WARN, "disk flush",
+                     "median %.1f ms, maximum %.1f ms. Every payment waits for a flush on two nodes. Use a "
+                     "dedicated SSD with power-loss protection. 'shardgate bench disk' runs a longer test",
+                     p50, worst);
     } else if (pace.p50_us < FLUSH_UNREAL_US) {
         findings_add(out, FINDING_OK, "disk flush",
-                     "%.3f ms, %.1f ms at worst: so fast is a disk whose cache outlives a loss of power, or "
-                     "one that says "
-                     "so and does not: know which",
+                     "median %.3f ms, maximum %.1f ms. A disk this fast either has power-loss protection or "
+                     "ignores flushes. Verify which it is",
                      p50, worst);
     } else {
-        findings_add(out, FINDING_OK, "disk flush", "%.1f ms, %.1f ms at worst", p50, worst);
+        findings_add(out, FINDING_OK, "disk flush", "median %.1f ms, maximum %.1f ms", p50, worst);
     }
 }
 
@@ -202,15 +196,14 @@ static void look_at_stores(const struct node_config *c, struct findings *out)
     }
     unsigned percent = (unsigned)(used * 100 / c->map_size_bytes);
     if (used == 0) {
-        findings_add(out, FINDING_OK, "store", "there is none yet");
+        findings_add(out, FINDING_OK, "store", "not created yet");
     } else if (percent >= STORE_FULL_WARN_PERCENT) {
-        findings_add(
-            out, FINDING_WARN, "store",
-            "a lane's store has %u %% of its map_size: raise map_size in the node's file, and start the node "
-            "anew; at 100 %% it takes nothing more",
-            percent);
+        findings_add(out, FINDING_WARN, "store",
+                     "a lane's store uses %u%% of map_size, and it accepts no more data at 100%%. Raise "
+                     "map_size in the node file and restart the node",
+                     percent);
     } else {
-        findings_add(out, FINDING_OK, "store", "%llu MiB, %u %% of map_size", used / MIB, percent);
+        findings_add(out, FINDING_OK, "store", "%llu MiB, %u%% of map_size", used / MIB, percent);
     }
 }
 
@@ -227,10 +220,12 @@ static void look_at_backup(const struct node_config *c, struct findings *out)
     long long days = (long long)(time(NULL) - st.st_mtime) / DAY_S;
     if (days >= BACKUP_OLD_DAYS) {
         findings_add(out, FINDING_WARN, "backup",
-                     "the last one is %lld days old: what came since is lost with the machines: take one",
+                     "the last backup is %lld days old, so newer data would be lost if the machines were. "
+                     "Take one with 'shardgate backup take'",
                      days);
     } else {
-        findings_add(out, FINDING_OK, "backup", "the last one is %lld days old", days);
+        findings_add(out, FINDING_OK, "backup", "the last backup is %lld day%s old", days,
+                     days == 1 ? "" : "s");
     }
 }
 
@@ -242,15 +237,14 @@ static void look_at_clock(struct findings *out)
     int state = adjtimex(&t);
 
     if (state < 0) {
-        findings_add(out, FINDING_WARN, "clock", "the system does not say whether it is set: %s",
+        findings_add(out, FINDING_WARN, "clock", "cannot determine whether the clock is synchronized: %s",
                      strerror(errno));
     } else if (state == TIME_ERROR || (t.status & STA_UNSYNC) != 0) {
-        findings_add(
-            out, FINDING_WARN, "clock",
-            "no time service keeps it: a node whose clock is off closes no window and leads nothing: install "
-            "chrony, and look with 'chronyc tracking'");
+        findings_add(out, FINDING_WARN, "clock",
+                     "not synchronized by a time service. A node with clock skew cannot close windows or be "
+                     "leader. Install chrony, and check it with 'chronyc tracking'");
     } else {
-        findings_add(out, FINDING_OK, "clock", "kept by a time service, off by %.1f ms at most",
+        findings_add(out, FINDING_OK, "clock", "synchronized by a time service, maximum error %.1f ms",
                      (double)t.maxerror / 1000);
     }
 }
@@ -262,21 +256,20 @@ static void look_at_limits(const struct node_config *c, struct findings *out)
     unsigned long long maps = (unsigned long long)(c->lanes + c->own_lanes) * c->map_size_bytes;
 
     if (getrlimit(RLIMIT_NOFILE, &files) != 0 || getrlimit(RLIMIT_AS, &memory) != 0) {
-        findings_add(out, FINDING_WARN, "limits", "the system does not tell them: %s", strerror(errno));
+        findings_add(out, FINDING_WARN, "limits", "cannot read the resource limits: %s", strerror(errno));
     } else if (memory.rlim_cur != RLIM_INFINITY && memory.rlim_cur < maps) {
         findings_add(out, FINDING_FAIL, "limits",
-                     "this user's processes may map %llu MiB, and the stores take %llu MiB of addresses (not "
-                     "of memory): "
-                     "'ulimit -v unlimited', LimitAS=infinity, or a smaller map_size",
+                     "the address space limit is %llu MiB, but the stores map %llu MiB of virtual memory. "
+                     "Use 'ulimit -v unlimited', LimitAS=infinity, or a smaller map_size",
                      (unsigned long long)memory.rlim_cur / MIB, maps / MIB);
     } else if (files.rlim_max < DESCRIPTORS_KEPT + CLIENT_CONNECTIONS_MAX) {
         findings_add(out, FINDING_WARN, "limits",
-                     "this user's processes may have %llu files open, so a node serves fewer than %d "
-                     "clients: raise it "
-                     "to %d ('ulimit -Hn', LimitNOFILE=)",
+                     "the open file limit is %llu, so the node can serve fewer than %d clients. Raise it to "
+                     "%d ('ulimit -Hn', LimitNOFILE=)",
                      (unsigned long long)files.rlim_max, CLIENT_CONNECTIONS_MAX, DESCRIPTORS_WANTED);
     } else {
-        findings_add(out, FINDING_OK, "limits", "%llu open files", (unsigned long long)files.rlim_max);
+        findings_add(out, FINDING_OK, "limits", "the open file limit is %llu",
+                     (unsigned long long)files.rlim_max);
     }
 }
 
@@ -284,19 +277,19 @@ static void look_at_zones(struct findings *out)
 {
     if (zoneinfo_get(NULL, span_str("America/New_York")) == NULL) {
         findings_add(out, FINDING_FAIL, "time zones",
-                     "this system has no America/New_York, by which banks close: install the package tzdata");
+                     "the time zone America/New_York, which bank cutoffs use, is not installed. Install the "
+                     "tzdata package");
     } else {
-        findings_add(out, FINDING_OK, "time zones", "America/New_York is known");
+        findings_add(out, FINDING_OK, "time zones", "America/New_York is installed");
     }
 }
 
 static void warn_of_clear(const struct node_config *c, struct findings *out)
 {
-    findings_add(
-        out, FINDING_WARN, "certificate",
-        "payments and passwords cross the network unencrypted, because the node's file %s. 'shardgate init' "
-        "creates certificates for the key tls.",
-        c->insecure ? "says 'insecure: yes'" : "has no tls");
+    findings_add(out, FINDING_WARN, "certificate",
+                 "payments and passwords cross the network unencrypted, because the node file %s. Set tls "
+                 "with certificates from 'shardgate init'.",
+                 c->insecure ? "sets 'insecure: yes'" : "does not set tls");
 }
 
 static void look_at_node_file(const struct node_config *c, struct findings *out)
@@ -321,7 +314,7 @@ static void look_at_certificate(const struct node_config *c, struct findings *ou
     }
     if (t->cert[0] == '\0') {
         findings_add(out, FINDING_OK, "certificate",
-                     "none: connections are in clear, as the node's file has no tls");
+                     "none; connections are unencrypted, because the node file does not set tls");
         return;
     }
     if (tls_identity_load(&files, &identity, why, sizeof why) != SG_OK) {
@@ -330,14 +323,15 @@ static void look_at_certificate(const struct node_config *c, struct findings *ou
     }
     long long days = ((long long)tls_identity_expires_s(identity) - (long long)time(NULL)) / DAY_S;
     tls_identity_unref(identity);
-    if (days < CERTIFICATE_WARN_DAYS) {
-        findings_add(
-            out, days < 0 ? FINDING_FAIL : FINDING_WARN, "certificate",
-            "%s in %lld days, and then no other node hears this one: 'shardgate init DIR --certificate "
-            "node/NAME' makes another, which it takes without a restart",
-            days < 0 ? "has expired" : "expires", days < 0 ? 0 : days);
+    if (days < 0) {
+        findings_add(out, FINDING_FAIL, "certificate",
+                     "has expired, so other nodes reject this node. " RENEW_CERTIFICATE);
+    } else if (days < CERTIFICATE_WARN_DAYS) {
+        findings_add(out, FINDING_WARN, "certificate",
+                     "expires in %lld day%s, and other nodes will then reject this node. " RENEW_CERTIFICATE,
+                     days, days == 1 ? "" : "s");
     } else {
-        findings_add(out, FINDING_OK, "certificate", "good for %lld days", days);
+        findings_add(out, FINDING_OK, "certificate", "valid for %lld days", days);
     }
 }
 

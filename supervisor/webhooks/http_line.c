@@ -38,7 +38,7 @@ static curl_socket_t on_socket(void *arg, curlsocktype purpose, struct curl_sock
     }
     (void)getnameinfo(&to->addr, (socklen_t)to->addrlen, address, sizeof address, NULL, 0, NI_NUMERICHOST);
     (void)snprintf(l->reply->why, sizeof l->reply->why,
-                   "it is at %s, which is in none of the allowed_addresses of this node's file", address);
+                   "the server's address %s is not in this node's allowed_addresses", address);
     return CURL_SOCKET_BAD;
 }
 
@@ -87,7 +87,7 @@ static void note_error(struct http_line *l, CURLcode code)
         return;
     }
     (void)snprintf(why, sizeof l->reply->why, "%.180s",
-                   l->is_too_large       ? "its answer is too large"
+                   l->is_too_large       ? "the response is too large"
                    : l->error[0] != '\0' ? l->error
                                          : curl_easy_strerror(code));
     for (char *p = why; *p != '\0'; p++) {

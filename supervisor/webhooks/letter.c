@@ -150,7 +150,7 @@ void letter_read(struct post *p, unsigned status, struct span answer)
 {
     p->is_taken = status >= 200 && status < 300;
     if (!p->is_taken) {
-        (void)snprintf(p->text, sizeof p->text, "it answered with status %u", status);
+        (void)snprintf(p->text, sizeof p->text, "the receiver responded with HTTP status %u", status);
         return;
     }
     if (p->questions_count == 0) {
@@ -163,7 +163,7 @@ void letter_read(struct post *p, unsigned status, struct span answer)
         take_result(p, json_array_get(results, i));
     }
     if (!p->is_taken) {
-        (void)snprintf(p->text, sizeof p->text, "its answer is no JSON object with results");
+        (void)snprintf(p->text, sizeof p->text, "the response is not a JSON object with results");
     }
     json_decref(o);
 }

@@ -101,7 +101,7 @@ static void tell_outcome(struct tracing *t, const struct http_reply *r)
     bool is_taken = r->status >= 200 && r->status < 300;
     if (!is_taken && !t->is_failing) {
         char why[64];
-        (void)snprintf(why, sizeof why, "it answers with status %u", r->status);
+        (void)snprintf(why, sizeof why, "the collector responded with HTTP status %u", r->status);
         LOG(TRACES_FAILED, &scope, "url=%s why=%s", LOG_TEXT(t->options.url),
             LOG_TEXT(r->status == 0 ? r->why : why));
     } else if (is_taken && t->is_failing) {
