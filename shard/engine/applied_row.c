@@ -77,7 +77,8 @@ enum sg_err applied_row_get(struct rows *r, struct applied_row *out)
         return err;
     }
     if (applied_row_decode(value, out) != SG_OK) {
-        return kv_corrupt(r->kv, KV_STATE, applied_row_key(place, key), "applied row cannot be read");
+        return kv_corrupt(r->kv, KV_STATE, applied_row_key(place, key),
+                          "the applied index record cannot be read");
     }
     return SG_OK;
 }
@@ -88,7 +89,8 @@ enum sg_err applied_row_expect(struct rows *r, struct applied_row *out)
     uint64_t place = 0;
     enum sg_err err = applied_row_get(r, out);
     if (err == SG_NOTFOUND && rows_place(r, &place) == SG_OK) {
-        return kv_corrupt(r->kv, KV_STATE, applied_row_key(place, key), "the applied row is missing");
+        return kv_corrupt(r->kv, KV_STATE, applied_row_key(place, key),
+                          "the applied index record is missing");
     }
     return err;
 }

@@ -54,8 +54,8 @@ static enum sg_err apply_entry(struct apply_job *job, struct rows *rows, struct 
         if (err == SG_OK && row->has_set && rows->level < LEVEL_COMPARE) {
             uint8_t key[8]; /* No level falls. Without the set hash nobody would miss what else is gone. */
             be64_put(key, rows->group);
-            err =
-                kv_corrupt(rows->kv, KV_STATE, span_of(key, sizeof(key)), "the row of the level is missing");
+            err = kv_corrupt(rows->kv, KV_STATE, span_of(key, sizeof(key)),
+                             "the format version record is missing");
         }
         row->has_set = rows->level >= LEVEL_COMPARE;
     } else if (e->type == RAFT_CHANGE) {
@@ -113,7 +113,7 @@ static enum sg_err read_applied(struct apply_job *job, struct rows *rows, struct
         uint8_t key[8];
         be64_put(key, rows->group);
         return kv_corrupt(rows->kv, KV_STATE, span_of(key, sizeof(key)),
-                          "applied row is not the one expected");
+                          "the applied index record has an unexpected value");
     }
     return SG_OK;
 }

@@ -72,18 +72,18 @@ static enum sg_err read_row(const struct slice *s, uint64_t *at, struct span *ke
     struct install_job *job = s->job;
     uint8_t sizes[SNAPSHOT_ROW_HEAD_SIZE];
     if (spool_read(job->spool, *at, sizes, sizeof(sizes)) != SG_OK) {
-        return damaged(s, "snapshot ends within a row");
+        return damaged(s, "the snapshot ends in the middle of a row");
     }
     size_t key_size = be32_get(sizes);
     size_t value_size = be32_get(sizes + 4);
     if (key_size == 0 || key_size > KEY_SIZE_MAX_BYTES - 8 || value_size > RECORD_SIZE_MAX_BYTES) {
-        return damaged(s, "snapshot row over the limits");
+        return damaged(s, "a snapshot row exceeds the size limit");
     }
     bytes_clear(&job->row);
     be64_put(bytes_extend(&job->row, 8), s->p->place);
     uint8_t *p = bytes_extend(&job->row, key_size + value_size);
     if (spool_read(job->spool, *at + sizeof(sizes), p, key_size + value_size) != SG_OK) {
-        return damaged(s, "snapshot ends within a row");
+        return damaged(s, "the snapshot ends in the middle of a row");
     }
     *key = span_of(job->row.p, 8 + key_size);
     *value = span_of(job->row.p + 8 + key_size, value_size);
@@ -104,11 +104,11 @@ static enum sg_err read_applied(const struct slice *s)
         return err;
     }
     if (key.n != APPLIED_KEY_SIZE || key.p[8] != 0 || applied_row_decode(value, &row) != SG_OK) {
-        return damaged(s, "snapshot without an applied row");
+        return damaged(s, "the snapshot has no applied index record");
     }
     if (row.index != head->index || row.term != head->term || row.conf_index != head->conf_index ||
         !span_eq(row.conf, span_bytes(&head->conf))) {
-        return damaged(s, "snapshot is not what its head says");
+        return damaged(s, "the snapshot does not match its header");
     }
     s->p->digest = row.digest;
     s->p->said_set = row.set;
@@ -167,7 +167,7 @@ static enum sg_err check_set(const struct slice *s)
     }
     return s->p->set == s->p->said_set || FAULT_BUG("snapshot-without-folds")
                ? SG_OK
-               : damaged(s, "snapshot has not the rows that its set hash says");
+               : damaged(s, "the snapshot's rows do not match its hash");
 }
 
 static enum sg_err write(struct slice *s)

@@ -39,7 +39,7 @@ static enum sg_err load_mark(struct loader *l)
     if (s->mark.index == 0 || s->mark.term == 0 || s->mark.conf_index == 0 ||
         s->mark.conf_index > s->mark.index || s->mark.term > s->hard_state.term ||
         !guard_g11_configuration(s->mark.conf)) {
-        return corrupt(l, "the snapshot mark makes no sense", s->mark.index);
+        return corrupt(l, "the snapshot metadata is invalid", s->mark.index);
     }
     return SG_OK;
 }
@@ -59,7 +59,7 @@ static enum sg_err load_bounds(struct loader *l)
         return SG_OK;
     }
     if (s->bounds.first > s->mark.index + 1 || s->bounds.last < s->mark.index) {
-        return corrupt(l, "the log does not meet the snapshot mark", s->bounds.first);
+        return corrupt(l, "there is a gap between the snapshot and the log", s->bounds.first);
     }
     return SG_OK;
 }
@@ -176,22 +176,22 @@ static enum sg_err check_entry(struct loader *l, const struct log_entry *e, uint
 {
     struct group_stored *s = l->s;
     if (e->term == 0 || e->term < last_term || e->term > s->hard_state.term) {
-        return corrupt(l, "an entry's term makes no sense", e->index);
+        return corrupt(l, "a log entry has an invalid term", e->index);
     }
     if (e->type != RAFT_COMMAND && e->type != RAFT_BARRIER && e->type != RAFT_CHANGE) {
-        return corrupt(l, "an entry's type is unknown", e->index);
+        return corrupt(l, "a log entry has an unknown type", e->index);
     }
     if (e->type == RAFT_CHANGE && !guard_g11_configuration(e->data)) {
-        return corrupt(l, "a configuration cannot be read", e->index);
+        return corrupt(l, "a Raft configuration entry cannot be read", e->index);
     }
     if (e->index == 1 && e->type != RAFT_CHANGE) {
-        return corrupt(l, "the first entry is no configuration", e->index);
+        return corrupt(l, "the first log entry is not a Raft configuration", e->index);
     }
     if (e->index == s->mark.index && e->term != s->mark.term) {
-        return corrupt(l, "the snapshot mark contradicts the log", e->index);
+        return corrupt(l, "the snapshot's term does not match the log", e->index);
     }
     if (e->type == RAFT_CHANGE && e->index > s->mark.conf_index && e->index <= s->mark.index) {
-        return corrupt(l, "the snapshot mark misses a configuration", e->index);
+        return corrupt(l, "the snapshot metadata lacks a configuration change", e->index);
     }
     return SG_OK;
 }
@@ -202,7 +202,7 @@ static enum sg_err load_entry(struct loader *l, uint64_t index, struct raft_entr
     struct log_entry e;
     enum sg_err err = log_get(l->kv, l->txn, l->id, index, &e);
     if (err == SG_NOTFOUND) {
-        return corrupt(l, "an entry is missing", index);
+        return corrupt(l, "a log entry is missing", index);
     }
     if (err != SG_OK) {
         return err;

@@ -198,7 +198,8 @@ static bool send_entries(struct group *g, struct held_message *held, size_t *roo
         kv_abort(g->o.kv, r.txn);
     }
     if (err == SG_CORRUPT) {
-        group_fail(g, err, "log entries behind %llu: %s", (unsigned long long)a->prev_log_index, kv_damage());
+        group_fail(g, err, "cannot read the log entries after index %llu: %s",
+                   (unsigned long long)a->prev_log_index, kv_damage());
     } else if (err != SG_OK) { /* As if it was lost on its way: the peer will say what it lacks. */
         LOG(LOG_UNREAD, &g->scope, "behind=%llu err=%s", (unsigned long long)a->prev_log_index,
             sg_err_name(err));

@@ -117,7 +117,7 @@ static bool stage_append(struct group *g, uint64_t from, const struct message_sn
 {
     struct snapshot_stage *stage = g->stage;
     if (spool_append(stage->spool, c->data) != SG_OK) {
-        LOG(SNAPSHOT_REFUSED, &g->scope, "from=%" PRIu64 " why=\"no room to stage it\"", from);
+        LOG(SNAPSHOT_REFUSED, &g->scope, "from=%" PRIu64 " why=\"not enough disk space to stage it\"", from);
         snapshot_recv_stop(g);
         send_ack(g, from, c, UINT64_MAX);
         return false;
@@ -187,8 +187,8 @@ bool snapshot_recv_chunk(struct group *g, uint64_t from, const struct message_sn
         }
         /* It is written twice, to the spool and then as rows. */
         if (g->o.kv->ops->free_bytes(g->o.kv->impl) / 2 < c->total_size) {
-            LOG(SNAPSHOT_REFUSED, &g->scope, "from=%" PRIu64 " bytes=%" PRIu64 " why=\"no room for it\"",
-                from, c->total_size);
+            LOG(SNAPSHOT_REFUSED, &g->scope,
+                "from=%" PRIu64 " bytes=%" PRIu64 " why=\"not enough disk space\"", from, c->total_size);
             send_ack(g, from, c, UINT64_MAX);
             return false;
         }

@@ -55,7 +55,7 @@ static enum sg_err check_set(struct snapshot_sender *s, uint64_t set)
         return SG_OK;
     }
     be64_put(key, s->g->o.id);
-    return kv_corrupt(s->g->o.kv, KV_STATE, span_of(key, sizeof(key)), "rows are missing or too many");
+    return kv_corrupt(s->g->o.kv, KV_STATE, span_of(key, sizeof(key)), "there are missing or extra rows");
 }
 
 static enum sg_err read_rows(struct snapshot_sender *s, struct rows *rows)

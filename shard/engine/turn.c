@@ -163,7 +163,7 @@ static int step(struct group *g, struct event *e)
     } else if (rv == 0 && (u.flags & (RAFT_UPDATE_ENTRIES)) != 0 && u.entries.index <= g->commit) {
         /* Committed entries never change: who wants that is damaged, or we are. */
         void *block = e->submitted == NULL ? u.entries.batch[0].batch : NULL;
-        group_fail(g, SG_CONFLICT, "entry %llu is committed and was to be replaced", u.entries.index);
+        group_fail(g, SG_CONFLICT, "the leader tried to overwrite committed entry %llu", u.entries.index);
         raft_free(block);
         rv = RAFT_SHUTDOWN;
     } else if (rv == 0) {

@@ -9,13 +9,13 @@ static const char *log_contradicts(const struct group_finding *f, const struct l
                                    uint64_t last_term, uint64_t applied_entry_term,
                                    const struct applied_row *applied)
 {
-    return f->first > mark->index + 1     ? "entries are missing between its mark and its log"
-           : f->last < mark->index        ? "its log ends before its mark"
-           : last_term > f->term          ? "its newest entry is of a term that it does not know"
-           : applied->index > f->last     ? "its rows are ahead of its log"
-           : applied->index < mark->index ? "its rows are behind the entries that are gone"
+    return f->first > mark->index + 1     ? "entries are missing between the snapshot and the log"
+           : f->last < mark->index        ? "the log ends before the snapshot"
+           : last_term > f->term          ? "the last log entry has a higher term than the stored term"
+           : applied->index > f->last     ? "the applied index is past the end of the log"
+           : applied->index < mark->index ? "the applied index is before the start of the compacted log"
            : applied_entry_term != 0 && applied_entry_term != applied->term
-               ? "its rows were made of another entry than the log has"
+               ? "the applied entry's term does not match the log"
                : NULL;
 }
 

@@ -272,8 +272,9 @@ static void leave_out(struct keeper *k, const struct keeping *f)
     struct log_scope scope = {.group = (uint32_t)k->o.group, .has_group = true};
     if (!k->is_keyless) {
         LOG(FILE_LEFT_OUT, &scope,
-            "file=%" PRIu64 " files=%" PRIu64 " why=\"this node lacks the key that payments are "
-            "encrypted with\" remedy=\"give it the key-encryption key: key_file in its configuration\"",
+            "file=%" PRIu64 " files=%" PRIu64
+            " why=\"this node lacks the key that encrypts payments\" remedy=\"set key_file in its "
+            "configuration to the key-encryption key\"",
             f->file, f->missing);
     }
     k->is_keyless = true;
@@ -387,8 +388,8 @@ static void fetch_next(struct keeper *k)
     f->said = f->file;
     struct log_scope scope = {.group = (uint32_t)k->o.group, .has_group = true};
     LOG(FILE_NOT_KEPT, &scope,
-        "file=%" PRIu64 " why=%s remedy=\"start a node that has it: the other replicas were asked\"", f->file,
-        LOG_TEXT(f->why));
+        "file=%" PRIu64 " why=%s remedy=\"no reachable replica has the file. Start a node that has it\"",
+        f->file, LOG_TEXT(f->why));
 }
 
 static void fetch_run(struct task *task)

@@ -20,19 +20,19 @@ static enum sg_err options_check(const struct node_options *o, char *why, size_t
     /* Every founder holds a replica of the catalog. */
     if (o->founders_count < REPLICAS_MIN || o->founders_count > REPLICAS_MAX) {
         (void)snprintf(why, why_size,
-                       "%zu nodes are configured: a cluster is founded by %d to %d (a single node cannot "
-                       "survive the loss of one)",
+                       "a new cluster cannot have a node count of %zu. List %d to %d nodes, because a single "
+                       "node cannot survive a failure",
                        o->founders_count, REPLICAS_MIN, REPLICAS_MAX);
         return SG_INVALID;
     }
     if (o->lanes_count < 1 || o->lanes_count > LANES_MAX) {
-        (void)snprintf(why, why_size, "lanes: %zu is out of range, 1 to %d", o->lanes_count, LANES_MAX);
+        (void)snprintf(why, why_size, "lanes: %zu is out of range. Use 1 to %d", o->lanes_count, LANES_MAX);
         return SG_INVALID;
     }
     CHECK(o->own_lanes_count < o->lanes_count);
     if (strlen(o->cluster) < 1 || strlen(o->cluster) > NAME_SIZE_MAX) {
-        (void)snprintf(why, why_size, "the cluster's name has %zu characters: 1 to %d are allowed",
-                       strlen(o->cluster), NAME_SIZE_MAX);
+        (void)snprintf(why, why_size, "the cluster name has %zu characters. Use 1 to %d", strlen(o->cluster),
+                       NAME_SIZE_MAX);
         return SG_INVALID;
     }
     return SG_OK;
@@ -179,10 +179,10 @@ enum sg_err node_new(const struct node_options *options, struct node **out, char
     audit_group_init(n);
     n->placing.on_stored = open_stored_group;
     if (n->self->id == NODE_ID_JOINS) {
-        (void)snprintf(
-            n->refusal, sizeof n->refusal,
-            "waits to be taken in: 'shardgate nodes add %s' at a node of the cluster says where it is",
-            n->self->name);
+        (void)snprintf(n->refusal, sizeof n->refusal,
+                       "the node is waiting to join. Run 'shardgate nodes add %s --address ADDR' against the "
+                       "cluster, with this node's peer address",
+                       n->self->name);
     }
     *out = n;
     return SG_OK;

@@ -16,9 +16,8 @@ static enum cli_exit tell(struct cli *c, struct aba shard, const struct refound_
     uint64_t behind = last > r->applied ? last - r->applied : 0;
     const char *text =
         arena_printf(&c->arena,
-                     "restore of the backup that %s took at %s: %llu payments came back in %llu ms; %llu of "
-                     "them and %llu files would "
-                     "wait for a person; the cluster is %llu entries further",
+                     "restored the backup that %s took at %s (payments: %llu, time: %llu ms). A real restore "
+                     "would hold for review: payments %llu, files %llu. Log entries since the backup: %llu",
                      r->head.node, time_text(r->head.taken_ms, time), (unsigned long long)r->accepted,
                      (unsigned long long)took_ms, (unsigned long long)r->transfers,
                      (unsigned long long)r->files, (unsigned long long)behind);

@@ -54,10 +54,10 @@ static bool matches(const struct export_sums *s, const char *path, const char *w
     bool is_read = fstat(fileno(f), &st) == 0 && S_ISREG(st.st_mode) && export_hash_file(f, &found);
     (void)fclose(f);
     if (!is_read) {
-        return damaged(s, path, "it cannot be read", why, why_size);
+        return damaged(s, path, "the file cannot be read", why, why_size);
     }
     return memcmp(hex_text(span_of(found.b, SHA256_SIZE), hex), wanted, HEX_SIZE) == 0 ||
-           damaged(s, path, "it does not match its checksum", why, why_size);
+           damaged(s, path, "the checksum does not match", why, why_size);
 }
 
 /* Call look() with each line of SHA256SUMS, without its line ending. The path begins at PATH_AT. */
@@ -80,7 +80,7 @@ static bool read_sums(struct export_sums *s, void (*look)(void *impl, const char
     }
     is_sound = is_sound && ferror(f) == 0;
     (void)fclose(f);
-    return is_sound || damaged(s, EXPORT_SUMS, "a line of it cannot be read", why, why_size);
+    return is_sound || damaged(s, EXPORT_SUMS, "a line cannot be read", why, why_size);
 }
 
 static void keep_list(void *lists, const char *line)
@@ -98,7 +98,7 @@ struct export_sums *export_sums_open(const char *dir, char *why, size_t why_size
     /* about.json is listed last, so a SHA256SUMS that was cut short lacks it. */
     if (read_sums(s, keep_list, s->lists, why, why_size) &&
         (json_object_get(s->lists, EXPORT_ABOUT) != NULL ||
-         damaged(s, EXPORT_SUMS, "it is incomplete", why, why_size)) &&
+         damaged(s, EXPORT_SUMS, "the list is incomplete", why, why_size)) &&
         export_sums_verify_list(s, EXPORT_ABOUT, why, why_size)) {
         return s;
     }
@@ -124,7 +124,7 @@ bool export_sums_verify_list(struct export_sums *s, const char *path, char *why,
             return errno == ENOENT || damaged(s, path, strerror(errno), why, why_size);
         }
         (void)fclose(f);
-        return damaged(s, path, "it has no checksum", why, why_size);
+        return damaged(s, path, "the file has no checksum", why, why_size);
     }
     if (json_is_string(sum) && !matches(s, path, json_string_value(sum), why, why_size)) {
         return false;

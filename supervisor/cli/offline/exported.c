@@ -205,7 +205,7 @@ static bool read_lines(struct search *s, const char *path, struct place *at, con
         (void)fclose(f);
     }
     if (!is_sound) {
-        (void)snprintf(s->damage, sizeof s->damage, "%.900s cannot be read: use another copy of the archive",
+        (void)snprintf(s->damage, sizeof s->damage, "cannot read %.900s. Use another copy of the archive",
                        path);
     }
     return is_sound && goes_on;
@@ -486,7 +486,7 @@ static void add_way(struct search *s, json_t *payment)
     json_t *file = number == 0 ? NULL : find_number(s, "files", "id", number);
     json_t *accepted =
         json_pack("{s:s,s:O,s:O,s:s}", "what", "accepted", "time", json_object_get(payment, "accepted_at"),
-                  "index", json_object_get(payment, "index"), "text", "durable on a quorum and applied");
+                  "index", json_object_get(payment, "index"), "text", "committed by a quorum and applied");
     struct steps steps = {.id = text_of(payment, "id"), .file = text_of(file, "name"), .list = json_array()};
     CHECK(json_array_append_new(steps.list, accepted) == 0);
     for (size_t i = 0; file != NULL && i < sizeof keys / sizeof keys[0]; i++) {
@@ -501,11 +501,11 @@ static void add_way(struct search *s, json_t *payment)
 static enum sg_err show(struct search *s, json_t *o, const char *what)
 {
     if (o == NULL) {
-        return fail(s, SG_NOTFOUND,
-                    arena_printf(s->arena,
-                                 "%s has no %s of shard %s: it may be in another archive, or still in the "
-                                 "cluster",
-                                 s->dir, what, s->aba));
+        return fail(
+            s, SG_NOTFOUND,
+            arena_printf(s->arena,
+                         "%s has no %s for shard %s. It may be in another archive, or still in the cluster",
+                         s->dir, what, s->aba));
     }
     mask(o, request_flag(s->request, "reveal"));
     CHECK(json_object_set_new(o, "v", json_integer(1)) == 0);
@@ -555,7 +555,7 @@ static enum sg_err get_bytes(struct search *s, const char *room, json_t *file)
     *s->out = (struct reply){.err = SG_OK,
                              .data = span_of(data, is_placed ? fread(data, 1, FILE_PART_BYTES, f) : 0)};
     if (!is_placed || ferror(f) != 0) {
-        (void)snprintf(s->damage, sizeof s->damage, "%.900s cannot be read: use another copy of the archive",
+        (void)snprintf(s->damage, sizeof s->damage, "cannot read %.900s. Use another copy of the archive",
                        path);
     }
     if (f != NULL) {
@@ -597,7 +597,7 @@ static enum sg_err find_payments(struct search *s)
                        .date = argument(s, "date"),
                        .state = argument(s, "state")};
     if (!amount_parse(argument(s, "amount"), &f.amount)) {
-        return fail(s, SG_INVALID, "amount: dollars like 1250 or 1250.75");
+        return fail(s, SG_INVALID, "amount: expected dollars, such as 1250 or 1250.75");
     }
     if (request_arg(s->request, "status").n > 0) {
         return fail(s, SG_INVALID,
@@ -647,9 +647,8 @@ static enum sg_err ask(struct search *s)
         return list_rows(s, "returns", "returns", &all);
     default:
         return fail(s, SG_UNSUPPORTED,
-                    "an archive has payments, files, events and what the bank sent: 'transfers "
-                    "show|trace|find|list', "
-                    "'files list|show|get', 'events', 'inbound list|show|get', 'returns list'");
+                    "this command cannot read an archive. Use 'transfers show|trace|find|list', 'files "
+                    "list|show|get', 'events', 'inbound list|show|get' or 'returns list'");
     }
 }
 
@@ -657,6 +656,8 @@ enum sg_err exported_call(const char *dir, const struct request *r, struct arena
 {
     struct search s = {.dir = dir, .request = r, .arena = a, .out = out};
     (void)aba_text(r->routing_number, s.aba);
-    enum sg_err err = exported_is(dir) && verify(&s) ? ask(&s) : fail(&s, SG_NOTFOUND, "there is no archive");
+    enum sg_err err = exported_is(dir) && verify(&s)
+                          ? ask(&s)
+                          : fail(&s, SG_NOTFOUND, "no archive was found in that directory");
     return s.damage[0] != '\0' ? fail(&s, SG_CORRUPT, s.damage) : err;
 }

@@ -107,8 +107,9 @@ static enum sg_err died(const char *lane_dir, int status, const char *last_words
 {
     int signo = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     return fail(a, out, SG_CORRUPT,
-                arena_printf(a, "%s: reading it ended with %s%s%s: the file is damaged or cut short",
-                             lane_dir, signo == 0 ? "a failure" : strsignal(signo),
+                arena_printf(a,
+                             "cannot read %s: the reader stopped (%s%s%s). The file is damaged or truncated",
+                             lane_dir, signo == 0 ? "internal error" : strsignal(signo),
                              last_words[0] == '\0' ? "" : " after ", last_words));
 }
 
@@ -127,7 +128,7 @@ static enum lane_found end_of_child(pid_t pid, const char *lane_dir, struct span
         return LANE_UNREADABLE;
     }
     if (reply_decode(arena_dup(a, data), a, out) != SG_OK) {
-        (void)fail(a, out, SG_CORRUPT, arena_printf(a, "%s: what was read makes no sense", lane_dir));
+        (void)fail(a, out, SG_CORRUPT, arena_printf(a, "cannot read %s: the data is invalid", lane_dir));
         return LANE_UNREADABLE;
     }
     return (enum lane_found)code;
@@ -213,8 +214,8 @@ static enum sg_err lanes_find(const char *dir, struct lanes *l, struct arena *a,
     if (l->count == 0) {
         bool is_parent = access(arena_printf(a, "%s/data/lane-0", dir), F_OK) == 0;
         return fail(a, out, SG_NOTFOUND,
-                    arena_printf(a, "%s holds no lane-0: it is no node's data directory (data_dir)%s", dir,
-                                 is_parent ? ", but its subdirectory data is" : ""));
+                    arena_printf(a, "%s is not a node's data directory (data_dir): it has no lane-0%s", dir,
+                                 is_parent ? ". Use its subdirectory named data" : ""));
     }
     qsort(l->numbers, l->count, sizeof l->numbers[0], by_number);
     return SG_OK;
@@ -252,12 +253,12 @@ static enum sg_err ask_shard(const struct lanes *l, const struct request *r, str
         return out->err;
     }
     if (r->routing_number.n == AUDIT_GROUP) {
-        return fail(a, out, SG_NOTFOUND, arena_printf(a, "%s holds no audit trail", l->dir));
+        return fail(a, out, SG_NOTFOUND, arena_printf(a, "%s has no audit trail", l->dir));
     }
     char word[SHELL_WORD_SIZE(PATH_SIZE_MAX)];
     return fail(
         a, out, SG_NOTFOUND,
-        arena_printf(a, "%s holds no replica of %s: 'shardgate shards list --data-dir %s' shows what it does",
+        arena_printf(a, "%s has no replica of %s. List its shards with 'shardgate shards list --data-dir %s'",
                      l->dir, aba_text(r->routing_number, aba), shell_word(l->dir, word, sizeof word)));
 }
 
@@ -344,7 +345,7 @@ static enum sg_err list_rows(const struct lanes *l, const struct request *r, con
     *out = (struct reply){.err = worst, .json = arena_dup(a, span_str(text))};
     if (worst != SG_OK) {
         const json_t *first = json_array_get(json_object_get(document, "damaged"), 0);
-        out->text = span_str(arena_printf(a, "%s; only the rest could be read",
+        out->text = span_str(arena_printf(a, "%s. The output shows only what could be read",
                                           json_string_value(json_object_get(first, "text"))));
     }
     free(text); /* jansson's own allocator. */

@@ -157,7 +157,7 @@ static enum sg_err list_look(void *impl, struct kv_txn *txn, struct disk *disk, 
         return SG_OK;
     }
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "how far the store has come can't be read");
+        (void)snprintf(why, why_size, "cannot read the store's journal position");
         return err;
     }
     if (disk->ops == NULL || disk->ops->size(disk->impl) == 0) {
@@ -181,7 +181,7 @@ enum sg_err offline_journal_rows(const char *lane_dir, struct kv *store, size_t 
     bool is_read = txn != NULL;
     kv_abort(store, txn);
     if (err != SG_OK && why[0] == '\0') {
-        (void)snprintf(why, why_size, "the journal can't be read");
+        (void)snprintf(why, why_size, "cannot read the journal");
     }
     return is_read ? SG_OK : err;
 }

@@ -39,8 +39,8 @@ struct reading {
 
 static enum lane_found answer(struct reading *g, const struct reply *r)
 {
-    const struct reply too_big = {.err = SG_TOOBIG,
-                                  .text = span_str("the answer is too large: ask for fewer rows (--limit)")};
+    const struct reply too_big = {
+        .err = SG_TOOBIG, .text = span_str("the response is too large. Ask for fewer rows with --limit")};
 
     bytes_clear(g->reply);
     reply_encode(r, g->reply);
@@ -126,7 +126,7 @@ static unsigned find_lost_lane(struct reading *g, const char *lane_dir)
 static enum lane_found lane_lost(struct reading *g, json_t *document)
 {
     char text[64];
-    (void)snprintf(text, sizeof text, "lane-%u is missing or empty, and its shards with it", g->lost_lane);
+    (void)snprintf(text, sizeof text, "lane-%u is missing or empty, so its shards are missing", g->lost_lane);
     return answer_document(g, document, SG_CORRUPT, text);
 }
 
@@ -194,7 +194,8 @@ static enum sg_err list_shard(struct reading *g, uint64_t group, json_t *list)
 static enum lane_found journal_failed(struct reading *g, json_t *document)
 {
     char text[sizeof g->now.why + 64];
-    (void)snprintf(text, sizeof text, "%s: terms and logs are older than what this node said", g->now.why);
+    (void)snprintf(text, sizeof text, "%s. Terms and logs may be older than what this node acknowledged",
+                   g->now.why);
     return document == NULL ? answer_error(g, SG_CORRUPT, text)
                             : answer_document(g, document, SG_CORRUPT, text);
 }
@@ -249,12 +250,12 @@ static enum sg_err load_keys(struct reading *g, const char *lane_dir, const char
     }
     first_close(g, &kv);
     if (err != SG_OK) {
-        (void)snprintf(why, WHY_SIZE, "the catalog, which has the keys, can't be read: %s", kv_damage());
+        (void)snprintf(why, WHY_SIZE, "cannot read the keys from the catalog: %s", kv_damage());
         goto out;
     }
     keyring_add(g->keys, KEY_OUTER, secret);
     if (catalog_keys_open(m, g->keys) != 0) {
-        (void)snprintf(why, WHY_SIZE, "%s: this is not the key-encryption key of these files", path);
+        (void)snprintf(why, WHY_SIZE, "%s is not the key-encryption key of this data directory", path);
         err = SG_REFUSED;
     }
 out:
@@ -292,7 +293,8 @@ static enum lane_found read_view(struct reading *g, const struct view_args *args
 
     if (show == NULL) {
         g->view.err = SG_UNSUPPORTED;
-        (void)snprintf(g->view.why, sizeof g->view.why, "'%s' needs a running node: use --connect",
+        (void)snprintf(g->view.why, sizeof g->view.why,
+                       "'%s' needs a running node. Use --connect instead of --data-dir",
                        request_kind_name(g->request->kind));
     }
     if (show == NULL || !show(&g->view, args, &a)) {
@@ -327,7 +329,8 @@ static enum lane_found read_one(struct reading *g)
     }
     if (!number(g, "from", 0, &args.from) || !number(g, "to", UINT64_MAX, &args.to) ||
         !number(g, "limit", LIST_ROWS_DEFAULT, &limit) || limit < 1 || limit > LIST_ROWS_MAX) {
-        return answer_error(g, SG_INVALID, "--from, --to and --limit are numbers, --limit from 1 to 10000");
+        return answer_error(g, SG_INVALID,
+                            "--from, --to and --limit must be numbers, and --limit must be from 1 to 10000");
     }
     g->rows.group = group;
     g->view = (struct view){.rows = &g->rows,
@@ -350,7 +353,7 @@ static enum lane_found dump_journal(struct reading *g, const char *lane_dir)
 
     if (!number(g, "limit", LIST_ROWS_DEFAULT, &limit) || limit < 1 || limit > LIST_ROWS_MAX) {
         json_decref(rows);
-        return answer_error(g, SG_INVALID, "--limit is a number from 1 to 10000");
+        return answer_error(g, SG_INVALID, "--limit must be a number from 1 to 10000");
     }
     enum sg_err err = offline_journal_rows(lane_dir, &g->store, (size_t)limit, rows, why, sizeof why);
     for (size_t i = 0; i < json_array_size(rows); i++) {

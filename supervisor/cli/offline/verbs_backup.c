@@ -67,7 +67,7 @@ static enum sg_err open_lane(void *impl, size_t lane, struct kv **kv, struct kv_
     struct directory *d = impl;
     const struct lmdb_options options = {.dir = d->name, .name = d->name, .read_only = true};
     if (!lane_path(d, lane, d->name)) {
-        (void)snprintf(why, why_size, "%s holds no lane-%zu", d->path, lane);
+        (void)snprintf(why, why_size, "%s has no lane-%zu", d->path, lane);
         return SG_NOTFOUND;
     }
     enum sg_err err = lmdb_kv_open(&options, &d->store, why, why_size);
@@ -83,11 +83,10 @@ static enum sg_err open_lane(void *impl, size_t lane, struct kv **kv, struct kv_
     *kv = &d->now.kv;
     *txn = d->now.txn;
     if (d->now.why[0] != '\0' && !d->is_forced) {
-        (void)snprintf(
-            why, why_size,
-            "%s: what this node accepted last would be missing. If no other node has it, --force takes what "
-            "is there",
-            d->now.why);
+        (void)snprintf(why, why_size,
+                       "%s. The backup would lack this node's latest writes. If no other node has them, use "
+                       "--force to back up the rest",
+                       d->now.why);
         close_lane(d);
         return SG_CORRUPT;
     }
@@ -119,14 +118,16 @@ static enum cli_exit open_directory(const struct cli *c, struct directory *d, st
                             .is_forced = c->args.option[OPTION_FORCE] != NULL};
     *source = (struct take_source){.open = open_lane, .close = close_lane, .impl = d};
     if (d->path == NULL) {
-        return cli_fail(c, CLI_USAGE, "--data-dir DIR is needed: the node's data_dir, on its machine");
+        return cli_fail(
+            c, CLI_USAGE,
+            "missing required option --data-dir DIR. Run this on the node's machine, with its data_dir");
     }
     for (size_t i = 0; i < LANES_MAX; i++) {
         source->lanes_count = lane_path(d, i, path) ? i + 1 : source->lanes_count;
     }
     return lane_path(d, 0, path)
                ? CLI_DONE
-               : cli_fail(c, CLI_FAILED, "%s holds no lane-0: it is no node's data directory (data_dir)",
+               : cli_fail(c, CLI_FAILED, "%s is not a node's data directory (data_dir): it has no lane-0",
                           d->path);
 }
 
@@ -153,16 +154,15 @@ static enum cli_exit show_taken(const struct cli *c, const struct take_result *t
     json_decref(o);
     if (taken->lost_lane != 0) {
         return cli_fail(c, CLI_CORRUPT,
-                        "lane-%u of the data directory is missing or empty, and its groups are not in this "
-                        "backup: bring it back, or take one of another node, too",
+                        "lane-%u of the data directory is missing or empty, so this backup lacks its Raft "
+                        "groups. Put the directory back, or also back up another node",
                         taken->lost_lane);
     }
-    return taken->damaged == 0
-               ? CLI_DONE
-               : cli_fail(c, CLI_CORRUPT,
-                          "%zu of %zu groups are damaged on this node, and can't be restored from this "
-                          "backup: take one of another node, too (%s)",
-                          taken->damaged, taken->groups, taken->why);
+    return taken->damaged == 0 ? CLI_DONE
+                               : cli_fail(c, CLI_CORRUPT,
+                                          "this backup cannot restore %zu of %zu Raft groups because of "
+                                          "damage on this node. Also back up another node (%s)",
+                                          taken->damaged, taken->groups, taken->why);
 }
 
 static enum cli_exit take(struct cli *c, bool must_be_stopped)
@@ -174,7 +174,8 @@ static enum cli_exit take(struct cli *c, bool must_be_stopped)
     char why[ARCHIVE_WHY_SIZE];
     enum cli_exit status = open_directory(c, &d, &source);
     if (status == CLI_DONE && c->args.option[OPTION_OUT] == NULL) {
-        status = cli_fail(c, CLI_USAGE, "--out PATH is needed: a new file, or a directory to put it in");
+        status = cli_fail(c, CLI_USAGE,
+                          "missing required option --out PATH (a new file, or a directory to put it in)");
     }
     status = status == CLI_DONE ? cli_take_key(c, &keys) : status;
     if (status != CLI_DONE) {
@@ -182,9 +183,9 @@ static enum cli_exit take(struct cli *c, bool must_be_stopped)
     }
     enum sg_err stopped = is_stopped(&d, source.lanes_count, why, sizeof why);
     if (stopped != SG_OK && must_be_stopped) {
-        status = failed(c, stopped,
-                        stopped == SG_BUSY ? "the node runs, and may still promise something: stop it first"
-                                           : why);
+        status = failed(
+            c, stopped,
+            stopped == SG_BUSY ? "the node is running and can still acknowledge writes. Stop it first" : why);
     }
     const struct take_options options = {.source = &source,
                                          .path = c->args.option[OPTION_OUT],
@@ -220,11 +221,10 @@ static enum cli_exit take_apart(struct cli *c, bool must_be_stopped)
     }
     return WIFEXITED(status)
                ? (enum cli_exit)WEXITSTATUS(status)
-               : cli_fail(
-                     c, CLI_CORRUPT,
-                     "reading %s ended with %s: a store is damaged or cut short. Start the node, if it has "
-                     "others: it mends its stores; or take what another one has",
-                     c->args.option[OPTION_DATA_DIR], strsignal(WTERMSIG(status)));
+               : cli_fail(c, CLI_CORRUPT,
+                          "cannot read %s (%s): a store is damaged or truncated. If other nodes are up, "
+                          "start this node and it repairs its stores. Otherwise use another node's data",
+                          c->args.option[OPTION_DATA_DIR], strsignal(WTERMSIG(status)));
 }
 
 enum cli_exit run_backup_take(struct cli *c)
@@ -305,8 +305,8 @@ enum cli_exit run_backup_verify(struct cli *c)
     }
     return damaged == 0 ? CLI_DONE
                         : cli_fail(c, CLI_CORRUPT,
-                                   "%zu groups were damaged on the node that it was taken on: they come from "
-                                   "another backup",
+                                   "the backup lacks Raft groups that were damaged on its node (%zu in all). "
+                                   "Restore those from another backup",
                                    damaged);
 }
 
@@ -322,11 +322,11 @@ static enum cli_exit make_plan(struct cli *c, const char *path, const struct key
                                          .now_ms = now_ms(),
                                          .is_forced = c->args.option[OPTION_FORCE] != NULL};
     if (options.reason == NULL) {
-        return cli_fail(c, CLI_USAGE, "--reason TEXT is needed: it stands in the plan");
+        return cli_fail(c, CLI_USAGE, "missing required option --reason TEXT, which is recorded in the plan");
     }
     if (access(path, F_OK) == 0) {
         return cli_fail(c, CLI_REFUSED,
-                        "%s is there already, and nodes may have followed it: name another file", path);
+                        "%s already exists, and nodes may have applied it. Choose another file name", path);
     }
     enum sg_err err = plan_make(&options, plan, why, sizeof why);
     if (err != SG_OK) {
@@ -412,7 +412,9 @@ static enum cli_exit refound(struct cli *c, bool is_restore)
     struct keyring *keys = NULL;
     json_t *plan = NULL;
     if (c->args.option[OPTION_CONFIG] == NULL) {
-        return cli_fail(c, CLI_USAGE, "--config FILE is needed: the node's own, as shardgated takes it");
+        return cli_fail(
+            c, CLI_USAGE,
+            "missing required option --config FILE (the file that shardgated reads on this node)");
     }
     enum cli_exit status = cli_take_key(c, &keys);
     if (status == CLI_DONE) {
@@ -433,10 +435,10 @@ enum cli_exit run_backup_restore(struct cli *c)
         return run_shard_restore(c);
     }
     if (c->args.words_count < 2 || c->args.option[OPTION_DRY_RUN] != NULL) {
-        return cli_fail(c, CLI_USAGE,
-                        "either FILE --shard ABA [--dry-run], for one routing number of a running cluster, "
-                        "or PLAN FILE... "
-                        "--config FILE, for a new node: see 'shardgate help backup restore'");
+        return cli_fail(
+            c, CLI_USAGE,
+            "use FILE --shard ABA [--dry-run] to restore one shard into a running cluster, or PLAN FILE... "
+            "--config FILE to restore a new node. See 'shardgate help backup restore'");
     }
     return refound(c, true);
 }
@@ -470,8 +472,8 @@ enum cli_exit run_recover_approve(struct cli *c)
     char why[ARCHIVE_WHY_SIZE];
     if (c->access.tls == NULL) {
         return cli_fail(c, CLI_USAGE,
-                        "an approval is a signature: name the tool's configuration with your certificate by "
-                        "SHARDGATE_CONFIG, and its cluster by --cluster if SHARDGATE_CONNECT is set");
+                        "approving a plan needs your certificate to sign it. Set SHARDGATE_CONFIG to your "
+                        "client configuration, and add --cluster if SHARDGATE_CONNECT is set");
     }
     enum cli_exit status = read_plan(c, &plan);
     if (status != CLI_DONE) {
@@ -550,10 +552,10 @@ enum cli_exit run_recover_verify(struct cli *c)
     if (err != SG_OK) {
         return failed(c, err, why[0] == '\0' ? kv_damage() : why);
     }
-    return unsafe == 0 ? CLI_DONE
-                       : cli_fail(c, CLI_REFUSED,
-                                  "%zu groups are damaged, or have files or payments that go to a bank by "
-                                  "themselves: so it "
-                                  "must not be before the first start after a recovery",
-                                  unsafe);
+    return unsafe == 0
+               ? CLI_DONE
+               : cli_fail(c, CLI_REFUSED,
+                          "do not start this node: the recovered data is damaged, or it has files or "
+                          "payments that would go to a bank without review (affected Raft groups: %zu)",
+                          unsafe);
 }

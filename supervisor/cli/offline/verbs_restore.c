@@ -103,7 +103,7 @@ static enum cli_exit show_end(const struct restoring *r, json_t *o)
     char time[TIME_TEXT_SIZE];
     (void)time_text(h->taken_ms, time);
     if (strcmp(text_of(o, "state"), "done") != 0) {
-        return cli_fail(r->c, CLI_FAILED, "%s was cancelled: 'shardgate status' says what the shard lacks",
+        return cli_fail(r->c, CLI_FAILED, "%s was canceled. Check the shard with 'shardgate status'",
                         r->operation);
     }
     if (r->c->args.output != OUTPUT_TEXT) {
@@ -111,11 +111,10 @@ static enum cli_exit show_end(const struct restoring *r, json_t *o)
         cli_show(r->c, o);
         return CLI_DONE;
     }
-    (void)printf("%s runs again, as it was at %s.\n"
-                 "What it may have sent since is held until somebody has asked the bank:\n"
-                 "  shardgate files list %s\n"
-                 "  shardgate transfers list %s --state held\n",
-                 aba, time, aba, aba);
+    (void)printf(
+        "%s is running again, restored to %s.\nAnything it may have sent since then is held until you check "
+        "with the bank:\n  shardgate files list %s\n  shardgate transfers list %s --state held\n",
+        aba, time, aba, aba);
     return CLI_DONE;
 }
 
@@ -130,7 +129,7 @@ static enum cli_exit feed_all(struct restoring *r)
         renew_time(r->c);
         enum cli_exit status = cli_fetch(r->c, &look, &o);
         if (status != CLI_DONE) {
-            return cli_fail(r->c, CLI_UNKNOWN, "%s is not over: the same command goes on with it",
+            return cli_fail(r->c, CLI_UNKNOWN, "%s has not finished. Repeat the command to resume it",
                             r->operation);
         }
         const json_t *nodes = json_object_get(o, "nodes");
@@ -140,7 +139,7 @@ static enum cli_exit feed_all(struct restoring *r)
         status = is_over ? show_end(r, o) : feed_node(r, node, &r->begins[at]);
         if (!is_over && status == CLI_DONE &&
             (monitor_now_ms() - r->moved_ms >= STANDS_STILL_MS || !cli_wait(ROUND_MS))) {
-            status = cli_fail(r->c, CLI_UNKNOWN, "%s: %s; the same command goes on with it", r->operation,
+            status = cli_fail(r->c, CLI_UNKNOWN, "%s: %s. Repeat the command to resume it", r->operation,
                               text_of(o, "progress"));
         }
         json_decref(o);
@@ -171,7 +170,7 @@ static enum cli_exit begin(struct restoring *r)
     }
     r->operation = arena_printf(&c->arena, "%s", text_of(done, "operation"));
     if (cli_waits(c, done)) {
-        (void)cli_fail(c, CLI_DONE, "when it is approved, the same command begins it");
+        (void)cli_fail(c, CLI_DONE, "after the approval, repeat the command to start the restore");
     } else if (only_plan && c->args.output == OUTPUT_TEXT) {
         cli_show_changes(done);
     } else if (only_plan) {
@@ -189,10 +188,11 @@ enum cli_exit run_shard_restore(struct cli *c)
     struct keyring *keys = NULL;
     char why[ARCHIVE_WHY_SIZE];
     if (c->args.words_count != 1 || c->args.option[OPTION_CONFIG] != NULL) {
-        return cli_fail(c, CLI_USAGE, "with --shard it takes one backup, and neither a plan nor --config");
+        return cli_fail(c, CLI_USAGE, "--shard takes exactly one backup file, with no plan and no --config");
     }
     if (c->args.option[OPTION_REASON] == NULL) {
-        return cli_fail(c, CLI_USAGE, "--reason TEXT is needed: it stands in the audit trail");
+        return cli_fail(c, CLI_USAGE,
+                        "missing required option --reason TEXT, which is recorded in the audit trail");
     }
     if (!cli_aba(c, c->args.option[OPTION_SHARD], &r.shard)) {
         return CLI_USAGE;

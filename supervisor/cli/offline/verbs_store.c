@@ -42,7 +42,7 @@ enum cli_exit run_fsck(struct cli *c)
     bool is_well = true;
     enum cli_exit status = CLI_DONE;
     if (c->args.words_count > 0 && c->args.option[OPTION_ALL] != NULL) {
-        return cli_fail(c, CLI_USAGE, "either a routing number or --all");
+        return cli_fail(c, CLI_USAGE, "give a routing number or --all, but not both");
     }
     if (c->args.words_count > 0 && !cli_aba(c, c->args.words[0], &one)) {
         return CLI_USAGE;
@@ -64,10 +64,10 @@ enum cli_exit run_fsck(struct cli *c)
     CHECK(o != NULL);
     cli_show(c, o);
     json_decref(o);
-    return status != CLI_DONE || is_well
-               ? status
-               : cli_fail(c, CLI_CORRUPT,
-                          "what is damaged stands above; a node that runs gets it from the others by itself");
+    return status != CLI_DONE || is_well ? status
+                                         : cli_fail(c, CLI_CORRUPT,
+                                                    "the check found the damage listed above. A running node "
+                                                    "repairs it automatically from the other replicas");
 }
 
 /* --- compact --------------------------------------------------------------------------------------- */
@@ -86,14 +86,14 @@ enum cli_exit run_compact(struct cli *c)
         enum sg_err err = lmdb_kv_compact(path, &was, &is, why, sizeof why);
         if (err != SG_OK) {
             return cli_fail(c, err == SG_BUSY ? CLI_REFUSED : cli_exit_of(err), "%s%s", why,
-                            err == SG_BUSY ? ": drain the node and stop it first" : "");
+                            err == SG_BUSY ? ". Drain the node and stop it first" : "");
         }
         before += was;
         after += is;
         lanes++;
     }
     if (lanes == 0) {
-        return cli_fail(c, CLI_FAILED, "%s holds no lane-0: it is no node's data directory (data_dir)", dir);
+        return cli_fail(c, CLI_FAILED, "%s is not a node's data directory (data_dir): it has no lane-0", dir);
     }
     json_t *o = json_pack("{s:i,s:I,s:I,s:I}", "v", 1, "lanes", (json_int_t)lanes, "before_bytes",
                           (json_int_t)before, "after_bytes", (json_int_t)after);

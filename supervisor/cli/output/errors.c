@@ -113,7 +113,7 @@ void cli_note(const struct cli *c, const char *fmt, ...)
 void cli_errors_end(const struct cli *c, enum cli_exit status)
 {
     if (status != CLI_DONE && is_json(c) && !has_printed_error) {
-        (void)cli_fail(c, status, "%s: the output has the details", exit_statuses[status].meaning);
+        (void)cli_fail(c, status, "%s. See the output for details", exit_statuses[status].meaning);
     }
     has_printed_error = false;
 }
@@ -175,10 +175,11 @@ enum cli_exit cli_fail_err(const struct cli *c, enum sg_err err, struct span tex
     if (cli_exit_of(err) == CLI_UNKNOWN) {
         (void)cli_look(c, advice);
     } else if (cli_exit_of(err) == CLI_UNREACHED && c->client != NULL) {
-        (void)snprintf(advice, sizeof advice, "%s",
-                       !client_is_connected(c->client, 0) ? "start a node, or name others with --connect"
-                       : c->verb->kind == REQUEST_STATUS  ? "'shardgate ping ADDR' checks one node at a time"
-                                                          : "'shardgate status' shows which nodes are down");
+        (void)snprintf(
+            advice, sizeof advice, "%s",
+            !client_is_connected(c->client, 0) ? "start a node, or give other addresses with --connect"
+            : c->verb->kind == REQUEST_STATUS  ? "check each node with 'shardgate ping ADDR'"
+                                               : "see which nodes are down with 'shardgate status'");
     }
     return cli_fail_as(c, err, "%s%s%s", sentence, advice[0] == '\0' ? "" : ": ", advice);
 }
@@ -197,7 +198,7 @@ bool cli_aba(const struct cli *c, const char *text, struct aba *out)
         uint32_t eight = (uint32_t)(n / 10);
         with_digit.n = eight * 10 + aba_check_digit(eight);
         if (aba_parse(span_str(aba_text(with_digit, right)), &with_digit, NULL) == SG_OK) {
-            (void)cli_fail(c, CLI_USAGE, "%s: %s: did you mean %s?", text, why, right);
+            (void)cli_fail(c, CLI_USAGE, "%s: %s. Did you mean %s?", text, why, right);
             return false;
         }
     }

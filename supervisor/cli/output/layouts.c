@@ -31,13 +31,13 @@ static const struct column pace[] = {
 static const struct column attention[] = {
     {"KIND", "kind", CELL_TEXT},
     {"SUBJECT", "subject", CELL_TEXT},
-    {"SIGNS", "count", CELL_NUMBER},
-    {"ATTENTION", "text", CELL_TEXT},
+    {"COUNT", "count", CELL_NUMBER},
+    {"PROBLEM", "text", CELL_TEXT},
 };
 static const struct column upgrades[] = {
     {"NODE", "name", CELL_TEXT},
-    {"FROM LEVEL", "level_min", CELL_NUMBER},
-    {"TO LEVEL", "level_max", CELL_NUMBER},
+    {"MIN FORMAT", "level_min", CELL_NUMBER},
+    {"MAX FORMAT", "level_max", CELL_NUMBER},
     {"VERSION", "program", CELL_TEXT},
     {"STARTED", "started", CELL_TIME},
     {"FILES TO STORE", "files_missing", CELL_NUMBER},
@@ -54,7 +54,7 @@ static const struct column shards[] = {
     {"DEBIT", "pending_debit_cents", CELL_CENTS},
     {"CREDIT", "pending_credit_cents", CELL_CENTS},
     {"HELD", "held_entries", CELL_NUMBER, true},
-    {"NEXT CLOSE", "next_close", CELL_TIME},
+    {"NEXT CUTOFF", "next_close", CELL_TIME},
     {"WHY", "why", CELL_TEXT},
 };
 static const struct column damaged[] = {
@@ -101,7 +101,7 @@ static const struct column streams[] = {
     {"ENDPOINT", "endpoint", CELL_TEXT},
 };
 static const struct column holds[] = {
-    {"HOLD OF", "what", CELL_TEXT},      {"STREAMS", "streams", CELL_LIST, .is_rare = true},
+    {"HOLD ON", "what", CELL_TEXT},      {"STREAMS", "streams", CELL_LIST, .is_rare = true},
     {"WINDOW", "window", CELL_TEXT},     {"BY", "by", CELL_TEXT},
     {"SINCE", "since", CELL_TIME, true}, {"UNTIL", "until", CELL_TIME},
     {"REASON", "reason", CELL_TEXT},
@@ -165,11 +165,11 @@ static const struct column ledgers[] = {
     {"ACCEPTED", "accepted.entries", CELL_NUMBER},
     {"DEBIT", "accepted.debit_cents", CELL_CENTS},
     {"CREDIT", "accepted.credit_cents", CELL_CENTS},
-    {"CANCELLED", "cancelled.entries", CELL_NUMBER},
+    {"CANCELED", "cancelled.entries", CELL_NUMBER},
     {"IN FILES", "in_files.entries", CELL_NUMBER},
     {"PENDING", "pending.entries", CELL_NUMBER},
     {"RETURNED", "returned.entries", CELL_NUMBER, true},
-    {"ADDS UP", "adds_up", CELL_TEXT},
+    {"BALANCED", "adds_up", CELL_TEXT},
     {"SINCE", "since", CELL_TIME, true},
 };
 static const struct column ledger_lines[] = {
@@ -198,10 +198,10 @@ static const struct column webhooks[] = {
     {"SHARD", "routing_number", CELL_TEXT},
     {"WEBHOOK", "name", CELL_TEXT},
     {"STATE", "state", CELL_TEXT},
-    {"AT", "cursor", CELL_NUMBER},
+    {"CURSOR", "cursor", CELL_NUMBER},
     {"BEHIND", "behind", CELL_NUMBER},
-    {"TAKEN", "taken_at", CELL_TIME},
-    {"GIVEN UP", "given_up", CELL_NUMBER},
+    {"DELIVERED", "taken_at", CELL_TIME},
+    {"DROPPED", "given_up", CELL_NUMBER},
     {"SINCE", "failing_since", CELL_TIME, true},
     {"KINDS", "kinds", CELL_LIST, true},
     {"URL", "url", CELL_TEXT, true},
@@ -227,11 +227,11 @@ static const struct column files[] = {
     {"BATCHES", "batches", CELL_NUMBER, true},
     {"DEBIT", "debit_cents", CELL_CENTS},
     {"CREDIT", "credit_cents", CELL_CENTS},
-    {"TRIES", "attempts", CELL_NUMBER, true},
+    {"ATTEMPTS", "attempts", CELL_NUMBER, true},
     {"BUILT BY", "built_by", CELL_TEXT, true},
     {"UPLOADED", "uploaded_at", CELL_TIME, true},
     {"CONFIRMATION", "confirmation", CELL_TEXT, true},
-    {"BANK SAYS", "answer", CELL_TEXT, .is_rare = true},
+    {"BANK ANSWER", "answer", CELL_TEXT, .is_rare = true},
     {"NAME", "name", CELL_TEXT},
 };
 static const struct column say[] = {
@@ -286,7 +286,7 @@ static const struct column endpoints[] = {
     {"SHARDS", "shards", CELL_NUMBER},
     {"NODE", "node", CELL_TEXT},
     {"CLASS", "class", CELL_TEXT},
-    {"REACHED", "reachable", CELL_TEXT},
+    {"REACHABLE", "reachable", CELL_TEXT},
     {"SINCE", "reachable_since", CELL_TIME},
     {"PROBED", "probed_at", CELL_TIME, true},
     {"LAST FAILURE", "last_failure", CELL_TEXT},
@@ -294,16 +294,16 @@ static const struct column endpoints[] = {
 static const struct column endpoint_nodes[] = {
     {"NODE", "node", CELL_TEXT},
     {"CLASS", "class", CELL_TEXT},
-    {"REACHED", "reachable", CELL_TEXT},
+    {"REACHABLE", "reachable", CELL_TEXT},
     {"SINCE", "reachable_since", CELL_TIME},
     {"PROBED", "probed_at", CELL_TIME},
     {"FREE", "free_bytes", CELL_NUMBER, true},
-    {"KEY UNTIL", "key_until", CELL_TIME, true},
+    {"KEY EXPIRES", "key_until", CELL_TIME, true},
     {"REQUESTS", "requests", CELL_NUMBER, true},
     {"P50_US", "p50_us", CELL_NUMBER},
     {"P99_US", "p99_us", CELL_NUMBER},
     {"WHY", "why", CELL_TEXT},
-    {"TRIAL", "trial", CELL_TEXT},
+    {"CIRCUIT BREAKER", "trial", CELL_TEXT},
 };
 static const struct column endpoint_failures[] = {
     {"NODE", "node", CELL_TEXT},
@@ -324,7 +324,7 @@ static const struct column users[] = {
 static const struct column tokens[] = {
     {"TOKEN", "id", CELL_TEXT},
     {"OWNER", "owner", CELL_TEXT},
-    {"LAST DAY", "expires", CELL_TEXT},
+    {"EXPIRES", "expires", CELL_TEXT},
     {"EXPIRED", "expired", CELL_TEXT},
 };
 static const struct column proposals[] = {
@@ -372,7 +372,7 @@ static const struct column ach_entries[] = {
     {"ID", "individual_id", CELL_TEXT, true},
     {"TRACE", "trace", CELL_TEXT},
     {"ORIGINAL TRACE", "original_trace", CELL_TEXT, true, .is_rare = true},
-    {"CAME BACK", "reason", CELL_TEXT, .is_rare = true},
+    {"RETURN OR NOC", "reason", CELL_TEXT, .is_rare = true},
     {"REASON", "reason_text", CELL_TEXT, .is_rare = true},
     {"NEW ACCOUNT", "corrected.account", CELL_TEXT, .is_rare = true},
     {"NEW RDFI", "corrected.rdfi", CELL_TEXT, .is_rare = true},
@@ -419,15 +419,15 @@ static const struct column keys[] = {
 };
 static const struct column key_nodes[] = {
     {"NODE", "node", CELL_TEXT},
-    {"HAS", "has", CELL_TEXT},
-    {"ALL UNDER IT", "done", CELL_TEXT},
-    {"TO ENCRYPT ANEW", "left", CELL_NUMBER},
+    {"HAS KEY", "has", CELL_TEXT},
+    {"UP TO DATE", "done", CELL_TEXT},
+    {"TO RE-ENCRYPT", "left", CELL_NUMBER},
 };
 static const struct column ach_submitted[] = {
     {"FILE", "file", CELL_TEXT},          {"SHARD", "shard", CELL_TEXT},
     {"OUTCOME", "outcome", CELL_TEXT},    {"ENTRIES", "entries", CELL_NUMBER},
     {"DEBIT", "debit_cents", CELL_CENTS}, {"CREDIT", "credit_cents", CELL_CENTS},
-    {"IDS BEGIN WITH", "id", CELL_TEXT},
+    {"ID PREFIX", "id", CELL_TEXT},
 };
 static const struct column results[] = {
     {"ID", "id", CELL_ID},
@@ -477,8 +477,8 @@ static const struct column loads[] = {
 };
 
 const struct layout layout_record = {.is_record = true};
-const struct layout layout_drain = {true, {{"left", "it leads still", COLUMNS(groups)}}, 1};
-const struct layout layout_safe = {true, {{"groups", "without a quorum then", COLUMNS(groups)}}, 1};
+const struct layout layout_drain = {true, {{"left", "still led by this node", COLUMNS(groups)}}, 1};
+const struct layout layout_safe = {true, {{"groups", "would lose quorum", COLUMNS(groups)}}, 1};
 const struct layout layout_doctor = {false, {{"findings", NULL, COLUMNS(health)}}, 1};
 const struct layout layout_versions = {false, {{"versions", NULL, COLUMNS(versions)}}, 1};
 const struct layout layout_top = {false, {{"shards", NULL, COLUMNS(top)}}, 1};
@@ -512,10 +512,10 @@ const struct layout layout_plan = {
     true, {{"groups", "groups", COLUMNS(plan_groups)}, {"approvals", NULL, COLUMNS(approvals)}}, 2};
 const struct layout layout_unasked = {false, {{"groups", NULL, COLUMNS(unasked)}}, 1};
 const struct layout layout_rebalance = {
-    false, {{"moves", NULL, COLUMNS(moves)}, {"nodes", "what each node leads", COLUMNS(loads)}}, 2};
+    false, {{"moves", NULL, COLUMNS(moves)}, {"nodes", "leader load per node", COLUMNS(loads)}}, 2};
 const struct layout layout_status = {true,
                                      {{"nodes", "nodes", COLUMNS(nodes)},
-                                      {"standbys", "on another site", COLUMNS(standbys)},
+                                      {"standbys", "standbys", COLUMNS(standbys)},
                                       {"attention", "needs attention", COLUMNS(attention)}},
                                      3};
 const struct layout layout_nodes = {false, {{"nodes", NULL, COLUMNS(nodes)}}, 1};
@@ -537,8 +537,8 @@ const struct layout layout_trace = {true, {{"steps", "steps", COLUMNS(steps)}}, 
 static const struct column links[] = {{"FILE", "file", CELL_NUMBER}, {"ENTRIES", "entries", CELL_NUMBER}};
 const struct layout layout_file = {true,
                                    {{"batch_totals", "batches", COLUMNS(ach_batches)},
-                                    {"requeued_into", "its payments went into", COLUMNS(links)},
-                                    {"requeued_from", "payments came from", COLUMNS(links)}},
+                                    {"requeued_into", "payments requeued into", COLUMNS(links)},
+                                    {"requeued_from", "payments requeued from", COLUMNS(links)}},
                                    3};
 const struct layout layout_members = {false, {{"members", NULL, COLUMNS(members)}}, 1};
 const struct layout layout_found = {false, {{"transfers", NULL, COLUMNS(found)}}, 1};
@@ -591,9 +591,9 @@ static const struct column inbound[] = {
     {"KIND", "kind", CELL_TEXT},
     {"NAME", "name", CELL_TEXT},
     {"BYTES", "size_bytes", CELL_NUMBER},
-    {"CAME", "begun_at", CELL_TIME},
+    {"RECEIVED", "begun_at", CELL_TIME},
     {"ITEMS", "items", CELL_NUMBER},
-    {"ODD", "odd", CELL_NUMBER},
+    {"EXCEPTIONS", "odd", CELL_NUMBER},
     {"DIR", "dir", CELL_TEXT, true},
     {"SHA-256", "sha256", CELL_TEXT, true},
     {"WHY", "reason", CELL_TEXT},
@@ -631,7 +631,7 @@ static const struct column rates[] = {
     {"OVERALL", "overall.rate", CELL_PERCENT},
     {"ADMINISTRATIVE", "administrative.rate", CELL_PERCENT},
     {"UNAUTHORIZED", "unauthorized.rate", CELL_PERCENT},
-    {"ABOVE ITS LIMIT", "over", CELL_LIST},
+    {"OVER LIMIT", "over", CELL_LIST},
 };
 static const struct column limits[] = {
     {"SHARD", "routing_number", CELL_TEXT},

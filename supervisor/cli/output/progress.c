@@ -72,7 +72,7 @@ void progress_line(enum progress_of of, uint64_t done, uint64_t total, uint64_t 
 
     done = total > 0 && done > total ? total : done;
     int bar = total == 0 ? 0 : (int)(done * BAR_SIZE / total);
-    int n = snprintf(out, PROGRESS_TEXT_SIZE, "[%-*.*s] %s, %s a second", BAR_SIZE, bar, full,
+    int n = snprintf(out, PROGRESS_TEXT_SIZE, "[%-*.*s] %s, %s per second", BAR_SIZE, bar, full,
                      how_much(of, done, total, much), amount(of, a_second, rate));
     if (has_end && n > 0 && n < PROGRESS_TEXT_SIZE) {
         uint64_t left_s = (total - done) / a_second;

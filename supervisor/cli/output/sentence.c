@@ -45,7 +45,7 @@ const char *cli_look(const struct cli *c, char out[CLI_LOOK_SIZE])
         put_verify(c, &text);
         bytes_printf(&text, is_repeatable ? ", or repeat the command" : " before you repeat the command");
     } else if (verb_is_change(facts) && is_repeatable) {
-        bytes_printf(&text, "repeat exactly the same command: it is idempotent");
+        bytes_printf(&text, "repeat exactly the same command, which is idempotent");
     }
     (void)span_cstr(span_bytes(&text), out, CLI_LOOK_SIZE);
     bytes_release(&text);
@@ -164,12 +164,12 @@ void say_leader_transfer(const struct cli *c, const json_t *answer, struct bytes
 
 void say_rebuild(const struct cli *c, const json_t *answer, struct bytes *out)
 {
-    put_template(
-        c, answer,
-        has_outcome(answer, "REBUILDING")
-            ? "The replica on {1} is being rebuilt. Follow it with {verify}."
-            : "The replica on {1} may not have got the order. Check with {verify}, and repeat the command.",
-        out);
+    put_template(c, answer,
+                 has_outcome(answer, "REBUILDING")
+                     ? "The replica on {1} is being rebuilt. Follow it with {verify}."
+                     : "The replica on {1} may not have received the request. Check with {verify}, and "
+                       "repeat the command.",
+                 out);
 }
 
 /* A node that still leads something gets the table of what is left instead. */

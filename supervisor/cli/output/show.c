@@ -30,7 +30,7 @@ enum cli_exit cli_is_free(const struct cli *c, const char *path)
 {
     return path == NULL || !is_file(path)
                ? CLI_DONE
-               : cli_fail(c, CLI_FAILED, "%s is there already: move it away, or name another file with --out",
+               : cli_fail(c, CLI_FAILED, "%s already exists. Move it, or choose another file with --out",
                           path);
 }
 
@@ -278,7 +278,7 @@ bool cli_waits(const struct cli *c, const json_t *document)
         cli_show(c, document);
     } else if (id != NULL) {
         struct bytes line = BYTES_NONE;
-        bytes_printf(&line, "nothing is changed yet: somebody else must approve it within a day, with "
+        bytes_printf(&line, "Nothing has changed yet. Another user must approve this within a day with "
                             "'shardgate proposals approve ");
         table_clean(span_str(id), &line);
         bytes_printf(&line, "'\n");

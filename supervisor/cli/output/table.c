@@ -254,7 +254,8 @@ static size_t word_end(struct span text, size_t at)
 {
     bool quoted = false;
     for (; at < text.n && (quoted || text.p[at] != ' '); at++) {
-        quoted = quoted != (text.p[at] == '\'');
+        bool is_apostrophe = !quoted && at > 0 && isalnum(text.p[at - 1]);
+        quoted = quoted != (text.p[at] == '\'' && !is_apostrophe);
     }
     return at;
 }

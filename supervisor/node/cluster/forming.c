@@ -45,19 +45,19 @@
 #define ASK_REPEAT_MS 50
 #define PROOF_SILENT_MS (3ull * NODE_HEARTBEAT_MS) /* So long without proof: its asking went astray. */
 
-#define OTHER_DIRECTORY                                                                                      \
-    "its data directory is not the one that this cluster knows (empty, replaced or foreign disk), and must " \
-    "not vote in its place: bring the old one back, or, if that is lost, say 'shardgate nodes replace' "     \
-    "with "                                                                                                  \
-    "this node's name"
+#define OTHER_DIRECTORY                                                                                   \
+    "the cluster knows this node by a different data directory (this disk is empty, replaced or from "    \
+    "elsewhere), so it must not vote. Put the old directory back. If that is lost, run 'shardgate nodes " \
+    "replace' with this node's name"
 
 /* NULL: no more is known than that it has another data directory. */
 static const char *refusal_of(uint32_t stage)
 {
-    return stage == NODE_JOINS        ? "it is being added to the cluster: in a moment it is one of the nodes"
-           : stage == NODE_IS_REMOVED ? "it was removed from the cluster: 'shardgate nodes add' takes it in "
-                                        "again, with an empty data directory"
-                                      : NULL;
+    return stage == NODE_JOINS ? "the node is being added to the cluster and will be a member shortly"
+           : stage == NODE_IS_REMOVED
+               ? "the node was removed from the cluster. To add it again, start it with an empty data "
+                 "directory and run 'shardgate nodes add' with its name and --address"
+               : NULL;
 }
 
 static struct digest founders_digest(const struct node *n)
@@ -266,7 +266,7 @@ static void form(struct node *n)
     n->members[n->self->id - 1].has_identity = true;
     err = table_write(n);
     if (err != SG_OK) {
-        node_fatal(n, err, "the founding table cannot be written");
+        node_fatal(n, err, "cannot write the list of initial members");
         return;
     }
     n->formed = true;
@@ -317,13 +317,11 @@ static void adopt(struct node *n, uint64_t from, const struct identity *identity
         if (id == n->self->id && !FAULT_BUG("stranger-admitted") &&
             memcmp(&hello->members[i].identity, &n->identity, sizeof n->identity) != 0) {
             const char *why = refusal_of(hello->members[i].stage);
-            become_refused(
-                n,
-                why != NULL
-                    ? why
-                    : "the cluster exists and knows this node under another data directory: this one is "
-                      "empty or foreign. Bring the old one back, or, if that is lost, say 'shardgate nodes "
-                      "replace' with this node's name: then it is taken in anew");
+            become_refused(n, why != NULL
+                                  ? why
+                                  : "the cluster knows this node by a different data directory (this one is "
+                                    "empty or from elsewhere). Put the old directory back. If that is lost, "
+                                    "run 'shardgate nodes replace' with this node's name");
             return;
         }
     }
@@ -399,7 +397,7 @@ static void tell_of_other_founders(struct node *n, const struct node_member *m)
     if (n->dropped_logged_ms == 0 || now - n->dropped_logged_ms >= 1000) {
         n->dropped_logged_ms = now;
         LOG(PEER_STRANGER, &scope, "peer=%s why=%s", m->founder->name,
-            LOG_TEXT("a configuration with other founding members says to be this node: nodes: must "
+            LOG_TEXT("a peer claims to be this node but lists other initial members. The nodes: setting must "
                      "be the same on every node"));
     }
 }
@@ -456,7 +454,9 @@ bool forming_hello(struct node *n, const struct frame *f, const struct message_h
         return !n->formed || is_known;
     }
     if (!span_eq(hello->founders_digest, span_of(founders.b, sizeof founders.b))) {
-        refuse(n, m, "its configuration names other founding members: nodes: must be the same on every node");
+        refuse(n, m,
+               "the node's configuration lists other initial members. The nodes: setting must be the same on "
+               "every node");
         return false;
     }
     if (n->formed && n->state != NODE_REFUSED && !is_known && !FAULT_BUG("stranger-admitted")) {

@@ -69,15 +69,15 @@ static enum sg_err members_read(struct node *n, struct span value, char *why, si
 {
     if (value.n != n->options.founders_count * MEMBER_RECORD_SIZE) {
         (void)snprintf(why, why_size,
-                       "the cluster was formed with %zu nodes, the configuration names %zu: put the founding "
-                       "members back under nodes:",
+                       "the cluster was created with %zu nodes, but the configuration lists %zu. List the "
+                       "initial members under nodes: again",
                        value.n / MEMBER_RECORD_SIZE, n->options.founders_count);
         return SG_REFUSED;
     }
     for (size_t i = 0; i < n->options.founders_count; i++) {
         const uint8_t *p = value.p + i * MEMBER_RECORD_SIZE;
         if (be64_get(p) != i + 1) {
-            (void)snprintf(why, why_size, "the table of founding members makes no sense");
+            (void)snprintf(why, why_size, "the stored list of initial members is invalid");
             return SG_CORRUPT;
         }
         memcpy(n->members[i].identity.b, p + 8, IDENTITY_SIZE);
@@ -176,8 +176,8 @@ static enum sg_err identity_read(struct node *n, size_t lane, struct identity *o
     if (err == SG_OK && !is_owner(n, value, made)) {
         char found[128];
         (void)snprintf(why, why_size,
-                       "the data directory was made for %s (cluster/node/lanes), this node is %s: use the "
-                       "directory or the configuration that belongs together",
+                       "the data directory was created for %s (cluster/node/lanes), but this node is %s. Use "
+                       "a directory and a configuration that match",
                        span_cstr(value, found, sizeof found), owner);
         err = SG_REFUSED;
     }
@@ -213,8 +213,8 @@ static enum sg_err other_lanes_are_new(struct node *n, char *why, size_t why_siz
         }
         if (size > 0) {
             (void)snprintf(why, why_size,
-                           "the store of lane 0 is empty, but the one of lane %zu holds groups: bring the "
-                           "right store of lane 0 back",
+                           "the store of lane 0 is empty, but lane %zu has Raft groups. Put the original "
+                           "store of lane 0 back",
                            i);
             return SG_REFUSED;
         }
@@ -278,7 +278,7 @@ static enum sg_err start_note(struct node *n, char *why, size_t why_size)
             }
         }
         if (err != SG_OK) {
-            (void)snprintf(why, why_size, "the store of lane %zu cannot be written", i);
+            (void)snprintf(why, why_size, "cannot write the store of lane %zu", i);
             return err;
         }
     }
@@ -297,19 +297,17 @@ static enum sg_err own_lanes_load(struct node *n, char *why, size_t why_size)
         kv_abort(kv, txn);
     }
     if (err != SG_OK) {
-        (void)snprintf(
-            why, why_size,
-            "which routing numbers have a lane of their own can't be read from the store of lane 0");
+        (void)snprintf(why, why_size, "cannot read the list of dedicated lanes from the store of lane 0");
         return err;
     }
     for (size_t i = n->options.lanes_count; i < LANES_MAX; i++) {
         char aba[ABA_TEXT_SIZE];
         if (own.group[i] != 0) {
-            (void)snprintf(
-                why, why_size,
-                "%s has lane %zu for its own: start with own_lanes: %zu at least, and take it back first "
-                "('shardgate shards demote')",
-                aba_text((struct aba){(uint32_t)own.group[i]}, aba), i, i + 1 - (size_t)own.shared);
+            (void)snprintf(why, why_size,
+                           "lane %zu is dedicated to %s. Start with own_lanes: %zu or more, and run "
+                           "'shardgate shards demote %s' before you lower it",
+                           i, aba_text((struct aba){(uint32_t)own.group[i]}, aba), i + 1 - (size_t)own.shared,
+                           aba);
             return SG_REFUSED;
         }
     }
@@ -349,20 +347,20 @@ static enum sg_err lanes_may_change(const struct node *n, const struct made_for 
     for (size_t i = 0; i < LANES_MAX; i++) {
         if (n->own_lanes.group[i] != 0) {
             (void)snprintf(cause, sizeof cause,
-                           "%s has a lane of its own, which 'shardgate shards demote' takes back",
+                           "%s has a dedicated lane, which 'shardgate shards demote' must release first",
                            aba_text((struct aba){(uint32_t)n->own_lanes.group[i]}, aba));
         }
     }
     if (shared_lanes(n) < made->shared) {
-        (void)snprintf(cause, sizeof cause, "their number can be raised only");
+        (void)snprintf(cause, sizeof cause, "the number of lanes can only be increased");
     } else if (!made->has_journal) { /* An earlier program would run what is left in the old lanes. */
         (void)snprintf(cause, sizeof cause,
-                       "that needs a cluster that is formed, and 'shardgate upgrade finalize'");
+                       "changing it needs a bootstrapped cluster and 'shardgate upgrade finalize'");
     }
-    (void)snprintf(
-        why, why_size,
-        "the data directory has %zu lanes, the configuration %zu: %s. With lanes: %zu the node starts",
-        made->shared, shared_lanes(n), cause, made->shared);
+    (void)snprintf(why, why_size,
+                   "the data directory was created with lanes: %zu, but the configuration has %zu: %s. Set "
+                   "lanes: %zu to start the node",
+                   made->shared, shared_lanes(n), cause, made->shared);
     return cause[0] == '\0' ? SG_OK : SG_REFUSED;
 }
 
@@ -381,7 +379,7 @@ static enum sg_err lanes_raise(struct node *n, size_t shared_before, char *why, 
     const struct own_lanes after = {.generation = 1, .shared = shared_lanes(n)};
 
     LOG(LANES_SPREADING, &scope, "from=%zu to=%zu", shared_before, shared_lanes(n));
-    (void)snprintf(why, why_size, "the store of lane 0 cannot be written");
+    (void)snprintf(why, why_size, "cannot write the store of lane 0");
     n->own_lanes.shared = shared_before;
     enum sg_err err = lanes_note(n, false);
     err = err == SG_OK ? spread_copy(n, &n->own_lanes, &after, why, why_size) : err;
@@ -398,7 +396,7 @@ static enum sg_err lanes_load(struct node *n, char *why, size_t why_size)
     struct made_for made = {.shared = 0};
     enum sg_err err;
 
-    (void)snprintf(why, why_size, "the store of lane 0 cannot be read");
+    (void)snprintf(why, why_size, "cannot read the store of lane 0");
     err = identity_read(n, 0, &n->identity, &made, why, why_size);
     if (err == SG_NOTFOUND) {
         err = other_lanes_are_new(n, why, why_size);
@@ -407,7 +405,7 @@ static enum sg_err lanes_load(struct node *n, char *why, size_t why_size)
         }
         err = identity_make(n);
         if (err != SG_OK) {
-            (void)snprintf(why, why_size, "the identity of a new data directory cannot be written");
+            (void)snprintf(why, why_size, "cannot write the identity of the new data directory");
         }
         return err;
     }
@@ -419,16 +417,15 @@ static enum sg_err lanes_load(struct node *n, char *why, size_t why_size)
     for (size_t i = 1; err == SG_OK && i < n->options.lanes_count; i++) {
         struct identity other;
         bool is_nobodys = i >= made.shared && n->own_lanes.group[i] == 0;
-        (void)snprintf(why, why_size, "the store of lane %zu cannot be read or written", i);
+        (void)snprintf(why, why_size, "cannot read or write the store of lane %zu", i);
         err = identity_read(n, i, &other, &(struct made_for){.shared = 0}, why, why_size);
         if (err == SG_NOTFOUND && is_nobodys) { /* There are more of them than at the last start. */
             err = lane_make(n, i);
         } else if (err == SG_NOTFOUND || (err == SG_OK && memcmp(&other, &n->identity, sizeof other) != 0)) {
-            (void)snprintf(
-                why, why_size,
-                "the store of lane %zu is empty or of another directory: bring the right one back; its "
-                "groups' votes must not be forgotten",
-                i);
+            (void)snprintf(why, why_size,
+                           "the store of lane %zu is empty or from another data directory. Put the original "
+                           "back, because it holds Raft votes that must not be lost",
+                           i);
             err = SG_REFUSED;
         }
     }
@@ -448,8 +445,8 @@ static enum sg_err journals_replay(struct node *n, char *why, size_t why_size)
         if (err != SG_OK) {
             (void)snprintf(why, why_size, "lane %zu: %s%s", i, text,
                            err == SG_CORRUPT
-                               ? ", and with it votes and entries that others rely on: bring the whole data "
-                                 "directory back, or take this node for one that lost its disk"
+                               ? ". Votes and log entries that other nodes rely on are lost with it. Put the "
+                                 "whole data directory back, or replace this node as if it had lost its disk"
                                : "");
             return err;
         }

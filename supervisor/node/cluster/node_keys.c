@@ -16,8 +16,8 @@ void node_keys_load(struct node *n)
     }
     if (foreign != 0) {
         LOG(KEY_NOT_OPENED, &scope,
-            "key=%" PRIu32 " why=\"another key-encryption key than this node's opens it\" "
-            "remedy=\"give it that of the other nodes (key_file, key_command) and start it anew\"",
+            "key=%" PRIu32 " why=\"this node's key-encryption key cannot decrypt it\" remedy=\"give this "
+                           "node the same key as the others (key_file or key_command) and restart it\"",
             foreign);
     }
     node_keys_judge(n);
@@ -89,11 +89,11 @@ void node_keys_trouble(const struct node *n, uint64_t id, char *text, size_t tex
     if (keyring_wanted(n->keys) == 0) {
         const char *other = differs_from(n, id);
         if (other != NULL) {
-            (void)snprintf(
-                text, text_size,
-                "has %s key-encryption key, and %s has one: payments are encrypted only when most nodes "
-                "have the same: give it that of %s (key_file or key_command) and start it anew",
-                check == 0 ? "no" : "another", other, other);
+            (void)snprintf(text, text_size,
+                           "the node has %s key-encryption key, and %s has one. Payments are encrypted only "
+                           "when a majority of nodes share a key. Give it the key of %s (key_file or "
+                           "key_command) and restart it",
+                           check == 0 ? "no" : "another", other, other);
         }
         return;
     }
@@ -101,10 +101,9 @@ void node_keys_trouble(const struct node *n, uint64_t id, char *text, size_t tex
         return;
     }
     (void)snprintf(text, text_size,
-                   "%s, so it replicates and votes, but leads no shard and keeps no files: give it the other "
-                   "nodes' one (key_file or key_command in its file) and start it anew",
-                   check == 0 ? "has no key-encryption key"
-                              : "has another key-encryption key than is needed");
+                   "the node %s. It replicates and votes, but cannot lead shards or store files. Give it the "
+                   "same key as the other nodes (key_file or key_command) and restart it",
+                   check == 0 ? "has no key-encryption key" : "has the wrong key-encryption key");
 }
 
 /* --- Changes ------------------------------------------------------------------------------ */
@@ -133,25 +132,22 @@ bool node_keys_may_rotate(const struct node *n, char *why, size_t why_size)
     }
     why[0] = '\0';
     if (n->model->level.level < LEVEL_CIPHER) {
-        (void)snprintf(
-            why, why_size,
-            "payments are encrypted from level %u on, and the cluster stands at level %u: 'shardgate "
-            "upgrade status'",
-            LEVEL_CIPHER, n->model->level.level);
+        (void)snprintf(why, why_size,
+                       "encrypting payments needs format version %u, but the cluster is at version %u. Run "
+                       "'shardgate upgrade status'",
+                       LEVEL_CIPHER, n->model->level.level);
     } else if (own == 0) {
-        (void)snprintf(
-            why, why_size,
-            "node %s, which leads the catalog, has no key-encryption key: set key_file in the file of "
-            "every node, and start them anew one after the other",
-            n->self->name);
+        (void)snprintf(why, why_size,
+                       "node %s leads the catalog and has no key-encryption key. Set key_file on every node, "
+                       "and restart the nodes one at a time",
+                       n->self->name);
     } else if (same_count <= node_members_count(n) / 2) {
-        (void)snprintf(
-            why, why_size,
-            "only %zu of %zu nodes are known to have the key-encryption key of %s, so nobody could "
-            "take over from it: look at %s first",
-            same_count, node_members_count(n), n->self->name, other);
+        (void)snprintf(why, why_size,
+                       "only %zu of %zu nodes are known to have the key-encryption key of %s, so no node "
+                       "could take over from it. Check %s first",
+                       same_count, node_members_count(n), n->self->name, other);
     } else if (catalog_keys_newest(n->model) >= KEYS_MAX) {
-        (void)snprintf(why, why_size, "a cluster has %d keys in its life, and had them", KEYS_MAX);
+        (void)snprintf(why, why_size, "the cluster has reached its lifetime limit of %d keys", KEYS_MAX);
     }
     return why[0] == '\0';
 }
@@ -181,22 +177,22 @@ enum sg_err node_keys_may_retire(const struct node *n, char *why, size_t why_siz
         if (o->kind == OPERATION_RESTORE && operation_is_open(o)) {
             (void)snprintf(
                 why, why_size,
-                "a shard is being restored from a backup that may need older keys: 'shardgate op list'");
+                "a shard is being restored from a backup that may need older keys. See 'shardgate op list'");
             return SG_REFUSED;
         }
     }
     for (uint64_t id = node_after(n, 0); id != 0; id = node_after(n, id)) {
         const struct message_node_status *s = id == n->self->id ? &own : &n->members[id - 1].status;
         if (!is_heard(n, id)) {
-            (void)snprintf(why, why_size, "node %s does not answer: nobody knows what it stores",
+            (void)snprintf(why, why_size, "node %s is unreachable, so the keys it still needs are unknown",
                            n->founders[id - 1].name);
             return SG_REFUSED;
         }
         if (s->keyed != newest) {
             (void)snprintf(why, why_size,
-                           "node %s has %" PRIu64
-                           " payments and files that are not encrypted with key %u yet: "
-                           "'shardgate keys list' shows how it goes on",
+                           "node %s has payments and files (%" PRIu64
+                           " in all) that are not yet encrypted with key %u. Follow the progress with "
+                           "'shardgate keys list'",
                            n->founders[id - 1].name, s->rekey_left, newest);
             return s->rekey_left > 0 ? SG_REFUSED : SG_UNAVAILABLE;
         }

@@ -130,15 +130,14 @@ enum sg_err spread_copy(struct node *n, const struct own_lanes *before, const st
         }
     }
     if (err != SG_OK) {
-        (void)snprintf(
-            why, why_size,
-            "the shards can't be spread over %u lanes: %s. Nothing is lost: with lanes: %u the node starts "
-            "as before",
-            (unsigned)after->shared,
-            err == SG_REFUSED   ? "the disk has no room for copies of them"
-            : err == SG_CORRUPT ? "a record is damaged, which a running node mends"
-                                : sg_err_text(err),
-            (unsigned)before->shared);
+        (void)snprintf(why, why_size,
+                       "cannot redistribute the shards over %u lanes: %s. No data is lost. Set lanes: %u to "
+                       "start the node as before",
+                       (unsigned)after->shared,
+                       err == SG_REFUSED   ? "there is not enough disk space to copy them"
+                       : err == SG_CORRUPT ? "a record is damaged, and only a running node can repair it"
+                                           : sg_err_text(err),
+                       (unsigned)before->shared);
     }
     return err;
 }

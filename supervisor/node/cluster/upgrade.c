@@ -29,14 +29,15 @@ static void PRINTF_LIKE(3, 4) wait_for(struct upgrade *u, bool comes, const char
 static void judge_node(struct upgrade *u, const struct upgrade_node *n)
 {
     if (n->level_max < u->target) {
-        wait_for(u, false, "node %s runs version %s, which speaks levels %u to %u: upgrade it first", n->name,
-                 n->program, n->level_min, n->level_max);
+        wait_for(u, false,
+                 "node %s runs version %s, which supports format versions %u to %u. Upgrade it first",
+                 n->name, n->program, n->level_min, n->level_max);
     } else if (n->files_missing > 0) {
         wait_for(u, true,
-                 "node %s has %u sealed files to build and store while this level's rules are in force",
+                 "node %s must first build and store its sealed files in the current format (%u left)",
                  n->name, n->files_missing);
     } else if (n->level_lowest != 0 && n->level_lowest < u->level) {
-        wait_for(u, true, "shards led by node %s are on their way from level %u to %u", n->name,
+        wait_for(u, true, "shards led by node %s are moving from format version %u to %u", n->name,
                  n->level_lowest, u->level);
     }
 }
@@ -49,7 +50,7 @@ void upgrade_judge(struct upgrade *u, int64_t finalize_after_ms, bool is_empty)
     for (size_t i = 0; i < u->nodes_count; i++) {
         const struct upgrade_node *n = &u->nodes[i];
         if (!n->is_heard) {
-            wait_for(u, false, "node %s does not answer: what it runs is not known", n->name);
+            wait_for(u, false, "node %s is unreachable, so its version is unknown", n->name);
             continue;
         }
         common = n->level_max < common ? n->level_max : common;
@@ -233,23 +234,25 @@ void upgrade_difference(const struct node *n, uint64_t id, char *text, size_t te
         return;
     }
     if (strcmp(m->version, SHARDGATE_VERSION_TEXT) != 0) {
-        (void)snprintf(text, text_size, "runs version %s, %s runs version %s: 'shardgate upgrade status'",
+        (void)snprintf(text, text_size,
+                       "the node runs version %s, but %s runs version %s. See 'shardgate upgrade status'",
                        m->version, n->self->name, SHARDGATE_VERSION_TEXT);
     } else if (f->has_build && !digest_is_none(&n->options.build) &&
                memcmp(&f->build, &n->options.build, sizeof f->build) != 0) {
-        (void)snprintf(text, text_size, "runs another build (%.12s) of version %s than %s (%.12s)",
+        (void)snprintf(text, text_size,
+                       "the node runs a different build (%.12s) of version %s than %s (%.12s)",
                        hex_text(span_of(f->build.b, DIGEST_SIZE), other), m->version, n->self->name,
                        hex_text(span_of(n->options.build.b, DIGEST_SIZE), own));
     } else if (f->has_catalog && f->catalog_version == n->model->version &&
                memcmp(&f->catalog, &n->catalog_digest, sizeof f->catalog) != 0) {
         (void)snprintf(text, text_size,
-                       "has another catalog than %s at version %llu: one of the two is damaged; compare "
-                       "'shardgate --connect NODE export' of both",
+                       "the node's catalog differs from that of %s at version %llu, so one of them is "
+                       "damaged. Compare 'shardgate --connect ADDR config export' on both nodes",
                        n->self->name, (unsigned long long)f->catalog_version);
     } else if (f->catalog_behind_ms != 0 &&
                loop_now_ms(n->lanes[0].loop) - f->catalog_behind_ms > CATALOG_BEHIND_MS) {
-        (void)snprintf(text, text_size, "goes by version %llu of the catalog, %s has version %llu",
-                       (unsigned long long)f->catalog_version, n->self->name,
-                       (unsigned long long)n->model->version);
+        (void)snprintf(
+            text, text_size, "the node is still at catalog version %llu, but %s is at version %llu",
+            (unsigned long long)f->catalog_version, n->self->name, (unsigned long long)n->model->version);
     }
 }

@@ -11,18 +11,17 @@
 #define TICK_MS 50
 #define LOST_GROUPS_A_TURN 256
 
-#define STORE_LOST                                                                                       \
-    "the data directory was moved or deleted while the node was running: what it would acknowledge now " \
-    "could not be found again. Bring the same directory back to its place, then start the node"
+#define STORE_LOST                                                                                          \
+    "the data directory was moved or deleted while the node was running, so new writes would be lost. Put " \
+    "the same directory back, then start the node"
 
 static void writer_failed(void *impl, enum sg_err err)
 {
     struct lane *l = impl;
-    l->events.fatal(
-        l->impl, err,
-        l->kv->ops->is_in_place(l->kv->impl)
-            ? "the store failed to write; what was acknowledged is intact, nothing is retried over it"
-            : STORE_LOST);
+    l->events.fatal(l->impl, err,
+                    l->kv->ops->is_in_place(l->kv->impl) ? "a write to the store failed. Acknowledged data "
+                                                           "is intact, and the node stops instead of retrying"
+                                                         : STORE_LOST);
 }
 
 /* A group that stopped was led by that node as far as it knew. NULL: it can't be opened, perhaps on no node: then it counts
@@ -70,7 +69,7 @@ static bool store_is_whole(struct lane *l)
     }
     kv_fail(l->kv);
     l->events.fatal(l->impl, SG_CORRUPT,
-                    "a page of the store is damaged: the next start makes the store anew");
+                    "a page of the store is damaged. The node rebuilds the store when it next starts");
     return false;
 }
 
@@ -449,7 +448,7 @@ void lane_open_all(struct lane *l)
         kv_abort(l->kv, txn);
     }
     if (err != SG_OK) {
-        l->events.fatal(l->impl, err, "the groups of this lane cannot be read from its store");
+        l->events.fatal(l->impl, err, "cannot read this lane's Raft groups from its store");
         goto out;
     }
     for (size_t i = 0; i < groups.n; i += sizeof(uint64_t)) {

@@ -37,6 +37,6 @@ void lane_slot_drill_tick(struct lane_slot *s)
     s->led_since_ms = 0;
     s->open_err = SG_STOPPED;
     s->reopen_ms = s->silent_until_ms; /* The lane's tick opens it then. */
-    (void)snprintf(s->why, sizeof s->why, "is as if its node had died, for a drill");
+    (void)snprintf(s->why, sizeof s->why, "a drill is simulating a crash of this replica");
     lane_slot_count(s);
 }

@@ -179,8 +179,8 @@ static void slot_from_slow(struct lane_slot *s, uint64_t now)
     if (status.transferee != 0 || heir == 0 || !lane_may_relieve(s, heir, now)) {
         return;
     }
-    (void)snprintf(text, sizeof text, "the disk or a loop of %s is slow: %s leads from now on", l->self->name,
-                   name_of(l, heir));
+    (void)snprintf(text, sizeof text, "%s has a slow disk or event loop, so leadership is moving to %s",
+                   l->self->name, name_of(l, heir));
     shard_alert(s->shard, text);
     lane_pause_grow(&s->relieved, s->led_since_ms, now, SLOW_GIVE_AWAY_AFTER_MS);
     s->led_since_ms = now; /* Wait again before the next try. */
@@ -200,7 +200,7 @@ static void slot_to_who_has_key(struct lane_slot *s, uint64_t now)
     struct log_scope scope = scope_of(s);
     s->led_since_ms = now; /* Wait again before the next try. */
     if (heir == 0 || is_keyless(s->lane, heir)) {
-        LOG_AT(LOG_ERROR, LEADER_NO_KEY, &scope, "key=%u to=nobody why=\"no other node has it\"", key);
+        LOG_AT(LOG_ERROR, LEADER_NO_KEY, &scope, "key=%u to=nobody why=\"no other node has the key\"", key);
     } else if (status.transferee == 0) {
         enum sg_err err = group_transfer(shard_group(s->shard), heir);
         LOG(LEADER_NO_KEY, &scope, "key=%u to=%s err=%s", key, name_of(s->lane, heir), sg_err_name(err));
@@ -227,7 +227,8 @@ static void slot_to_who_reaches(struct lane_slot *s, uint64_t now)
     if (heir == 0 || status.group.transferee != 0 || was_given) {
         return;
     }
-    (void)snprintf(text, sizeof text, "%s can't reach endpoint %s: %s leads from now on, and will try it",
+    (void)snprintf(text, sizeof text,
+                   "%s cannot reach endpoint %s, so leadership is moving to %s, which will try next",
                    l->self->name, s->reach.endpoint, name_of(l, heir));
     shard_alert(s->shard, text);
     enum sg_err err = group_transfer(shard_group(s->shard), heir);

@@ -24,14 +24,15 @@ static bool may_stand_still(struct lane_slot *s, const struct group_status *stat
                             size_t why_size)
 {
     if (lane_slot_is_silent(s) || s->dies) {
-        (void)snprintf(why, why_size, "a drill of it is under way");
+        (void)snprintf(why, why_size, "a drill is running on the shard");
     } else if (status->stopped || status->is_rebuilding) {
-        (void)snprintf(why, why_size,
-                       "its replica here gets its rows anew: 'shardgate status' says when it has them");
+        (void)snprintf(
+            why, why_size,
+            "the replica on this node is stopped or being rebuilt. Follow it with 'shardgate status'");
     } else if (!others_are_here(s->lane, status)) {
-        (void)snprintf(why, why_size,
-                       "it has no leader, or another replica is away or lags behind: 'shardgate replica "
-                       "list' shows which");
+        (void)snprintf(
+            why, why_size,
+            "the shard has no leader, or another replica is down or lagging. See 'shardgate replica list'");
     } else {
         return !status->is_leader || !shard_is_near_cutoff(s->shard, why, why_size);
     }
@@ -50,7 +51,7 @@ static enum sg_err begin(struct lane_slot *s, bool is_late, char *why, size_t wh
         return SG_REFUSED;
     }
     if (is_late) {
-        (void)snprintf(why, why_size, "no other node has taken over the leadership in time");
+        (void)snprintf(why, why_size, "no other node took over leadership in time");
         return SG_REFUSED;
     }
     if (status.is_leader) {
@@ -69,8 +70,7 @@ enum sg_err lane_slot_quiets(struct lane *l, uint64_t group, bool is_late, char 
 {
     struct lane_slot *s = lane_slot(l, group);
     if (s == NULL || s->shard == NULL || (s->stage != SLOT_HERE && s->stage != SLOT_MOVES)) {
-        (void)snprintf(why, why_size,
-                       "no replica of it runs on this node: 'shardgate shards list' shows what does");
+        (void)snprintf(why, why_size, "this node runs no replica of the shard. See 'shardgate shards list'");
         return SG_REFUSED;
     }
     enum sg_err err = s->stage == SLOT_HERE ? begin(s, is_late, why, why_size) : SG_OK;

@@ -56,7 +56,8 @@ static void begin_done(struct writer_job *job, enum sg_err err)
 
     s->opening = false;
     if (err != SG_OK) {
-        (void)snprintf(s->why, sizeof s->why, "its first entry could not be written: %s", sg_err_text(err));
+        (void)snprintf(s->why, sizeof s->why, "cannot write the shard's first log entry: %s",
+                       sg_err_text(err));
         lane_slot_count(s);
     } else if (!s->lane->leaving) {
         lane_slot_open(s);

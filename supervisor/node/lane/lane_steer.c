@@ -96,10 +96,9 @@ static uint64_t drain_heir(const struct lane_slot *s, const struct group_status 
         }
     }
     if (heir == NULL) {
-        (void)snprintf(
-            why, why_size,
-            "no other node can take over: each is away or drained, lags behind, is slow, has a wrong clock "
-            "or no key, or can't reach the bank");
+        (void)snprintf(why, why_size,
+                       "no other node can take over: each is down, drained, lagging or slow, has a wrong "
+                       "clock or no key, or cannot reach the bank");
     } else if (!l->drain_is_forced && shard_is_near_cutoff(s->shard, why, why_size)) {
         heir = NULL;
     }
@@ -110,7 +109,7 @@ static void slot_drain(struct lane_slot *s)
 {
     struct group_status status;
     uint64_t now = loop_now_ms(s->lane->loop);
-    char why[sizeof s->stays] = "it is on its way";
+    char why[sizeof s->stays] = "the leadership transfer is in progress";
 
     group_status(shard_group(s->shard), &status);
     if (status.is_leader && status.transferee == 0 &&
@@ -163,10 +162,10 @@ const char *lane_guest_stays(const struct lane *l, size_t guest)
     group_status(l->guests[guest], &status);
     return !status.is_leader                             ? NULL
            : (l->drained & 1u << (l->self->id - 1)) == 0 ? ""
-           : status.transferee != 0                      ? "it is on its way"
+           : status.transferee != 0                      ? "the leadership transfer is in progress"
            : guest_heir(l, &status) == 0
-               ? "no other node can take over: each is away, drained or slow, or lags behind"
-               : "it is on its way";
+               ? "no other node can take over: each is down, drained, slow or lagging"
+               : "the leadership transfer is in progress";
 }
 
 void lane_drain_step(struct lane *l)

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "shard/ach/build/order.h"
+#include "shard/ach/calendar/deadline.h"
 #include "shard/ach/calendar/window.h"
 #include "supervisor/node/node_impl.h"
+#include "supervisor/verbs/views/view.h"
 #include "supervisor/verbs/views/view_disagreement.h"
 #include "shard/state/open/items.h"
 
@@ -31,36 +33,96 @@ static void blame_bank(struct shard_summary *out, const char *why)
         struct shard_trouble *t = &out->trouble[out->trouble_count - 1];
         size_t n = strlen(t->text);
         (void)snprintf(t->text + n, sizeof t->text - n, "%s", why);
-        t->why_at = t->text[n] != '\0' ? n : 0;
+        t->why_at = n;
+        t->why_size = strlen(t->text + n);
+    }
+}
+
+static const char *shard_text(const struct shard_summary *s, char out[ABA_TEXT_SIZE])
+{
+    return aba_text((struct aba){(uint32_t)s->group}, out);
+}
+
+static struct cents total_of(struct cents debit, struct cents credit)
+{
+    return (struct cents){debit.n + credit.n};
+}
+
+const char *summary_unsent_text(uint64_t files_count, struct cents amount, char out[UNSENT_TEXT_SIZE])
+{
+    char dollars[DOLLARS_TEXT_SIZE];
+    out[0] = '\0';
+    if (files_count > 0) {
+        (void)snprintf(out, UNSENT_TEXT_SIZE, ". %llu file%s (%s) %s waiting",
+                       (unsigned long long)files_count, view_plural(files_count),
+                       dollars_text(amount, dollars), files_count == 1 ? "is" : "are");
+    }
+    return out;
+}
+
+static void add_unsent(struct shard_summary *out, const struct file_row *f)
+{
+    size_t i = 0;
+    while (i + 1 < STREAMS_MAX && i < out->unsent_count && !span_is(f->seal.stream, out->unsent[i].stream)) {
+        i++;
+    }
+    if (i == out->unsent_count) {
+        (void)span_cstr(f->seal.stream, out->unsent[i].stream, sizeof out->unsent[i].stream);
+        out->unsent_count++;
+    }
+    out->unsent[i].files_count++;
+    out->unsent[i].amount.n += total_of(f->seal.totals.debit, f->seal.totals.credit).n;
+}
+
+/* Complete each upload failure with the shard's waiting files and the command to run. */
+static void finish_uploads(struct shard_summary *out)
+{
+    struct unsent_summary all = {.files_count = 0};
+    char aba[ABA_TEXT_SIZE];
+    char waiting[UNSENT_TEXT_SIZE];
+
+    for (size_t i = 0; i < out->unsent_count; i++) {
+        all.files_count += out->unsent[i].files_count;
+        all.amount.n += out->unsent[i].amount.n;
+    }
+    for (size_t i = 0; i < out->trouble_count && i < SUMMARY_TROUBLE_MAX; i++) {
+        struct shard_trouble *t = &out->trouble[i];
+        size_t n = strlen(t->text);
+        if (t->why_at > 0) {
+            (void)snprintf(t->text + n, sizeof t->text - n, "%s. Run 'shardgate shards show %s'",
+                           summary_unsent_text(all.files_count, all.amount, waiting), shard_text(out, aba));
+        }
     }
 }
 
 static void fill_uploads(struct shard_summary *out, const struct shard_status *st)
 {
+    char aba[ABA_TEXT_SIZE];
+
     out->uploads = st->uploads_total;
     if (st->audit_trouble[0] != '\0') {
-        trouble(out, "audit", "copies for this node's audit_dir are not made: %s", st->audit_trouble);
+        trouble(out, "audit", "this node cannot write file copies to its audit_dir: %s", st->audit_trouble);
     }
     if (st->ledger_trouble[0] != '\0') {
         trouble(out, "ledger",
-                "its ledger does not add up: %s. This is a fault of the program: keep 'shardgate transfers "
-                "list -o jsonl' of it and report it",
-                st->ledger_trouble);
+                "the shard's ledger does not balance: %s. This is a bug in Shardgate. Save the output of "
+                "'shardgate transfers list %s -o jsonl' and report it",
+                st->ledger_trouble, shard_text(out, aba));
     }
     if (st->parked_count > 0) {
         trouble(out, "sealing",
-                "%zu closed windows can't be sealed: 'shardgate events' of the shard says why",
-                st->parked_count);
+                "cannot build the files of %zu closed window%s. For the cause, run 'shardgate events %s'",
+                st->parked_count, view_plural(st->parked_count), shard_text(out, aba));
     }
     for (size_t i = 0; i < st->uploads_count; i++) {
         const struct shard_upload_status *u = &st->uploads[i];
         if (u->tries >= UPLOAD_ALERT_TRIES && u->file == 0) {
-            trouble(out, "upload",
-                    "nothing%s%s goes to the bank: the probe of its endpoint failed %u times: ",
-                    u->stream[0] != '\0' ? " of stream " : "", u->stream, u->tries);
+            trouble(out, "upload", "cannot upload%s%s (the endpoint probe failed %u times): ",
+                    u->stream[0] != '\0' ? " stream " : "", u->stream, u->tries);
             blame_bank(out, u->last_error);
         } else if (u->tries >= UPLOAD_ALERT_TRIES) {
-            trouble(out, "upload", "file %llu: step %s failed %u times: ", (unsigned long long)u->file,
+            trouble(out, "upload",
+                    "cannot upload file %llu (step %s failed %u times): ", (unsigned long long)u->file,
                     u->step, u->tries);
             blame_bank(out, u->last_error);
         }
@@ -76,19 +138,27 @@ static enum sg_err fill_holds(struct shard_summary *out, struct rows *rows, stru
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         char reason[REASON_SIZE_MAX + 1];
         char aba[ABA_TEXT_SIZE];
+        char dollars[DOLLARS_TEXT_SIZE];
         bool is_on_purpose =
             file_is_held_with_window(&files[i]) && span_is(files[i].reason, FILE_HELD_BY_PERSON);
         out->held_files_count += is_on_purpose;
         out->holds_count += files[i].state == FILE_HOLD && !is_on_purpose;
         if (files[i].state == FILE_HOLD && !file_is_held_with_window(&files[i])) {
+            const struct command_seal *seal = &files[i].seal;
             trouble(out, "upload",
-                    "file %llu is on hold: %s: 'shardgate files show %llu --shard %s' has what to ask the "
-                    "bank",
-                    (unsigned long long)files[i].seal.file, span_cstr(files[i].reason, reason, sizeof reason),
-                    (unsigned long long)files[i].seal.file,
-                    aba_text((struct aba){(uint32_t)rows->group}, aba));
+                    "file %llu (%s) is on hold: %s. For what to ask the bank, run 'shardgate files show %llu "
+                    "--shard %s'",
+                    (unsigned long long)seal->file,
+                    dollars_text(total_of(seal->totals.debit, seal->totals.credit), dollars),
+                    span_cstr(files[i].reason, reason, sizeof reason), (unsigned long long)seal->file,
+                    shard_text(out, aba));
+        }
+        if (files[i].state == FILE_SEALED || files[i].state == FILE_CLAIMED ||
+            files[i].state == FILE_STAGED) {
+            add_unsent(out, &files[i]);
         }
     }
+    finish_uploads(out);
     struct attention *list;
     err = err == SG_OK ? state_attention(rows, files, count, now_ms, a, &list, &count) : err;
     for (size_t i = 0; err == SG_OK && i < count; i++) {
@@ -146,7 +216,7 @@ static void fill_files(struct shard_summary *out, struct rows *rows, int64_t now
         err = fill_overdue(out, rows, &a, now_ms);
     }
     if (err != SG_OK) {
-        (void)snprintf(out->why, sizeof out->why, "its files cannot be read");
+        (void)snprintf(out->why, sizeof out->why, "cannot read the shard's files");
     }
     arena_release(&a);
 }
@@ -163,20 +233,24 @@ static void fill_capacity(struct shard_summary *out, struct rows *rows, const st
     if (state_settings(rows, state_level(counters), &a, &s) == SG_OK) {
         if (state_waits_for_export(rows, &s, now_ms, &waits) == SG_OK && waits) {
             trouble(out, "retention",
-                    "files have stood for their retention of %u days, and stay until an archive has them: "
-                    "'shardgate archive create --out DIR' makes one",
+                    "files are past their %u-day retention, and are kept until they are archived. Run "
+                    "'shardgate archive create --out DIR'",
                     settings_retention_days(&s));
         }
         uint32_t lines = s.shard.max_lines;
         uint64_t a_day = ach_day_entries_max(lines);
         uint64_t waiting = counters->pending_count - counters->held.count;
         if (waiting > a_day) {
+            struct cents amount = {total_of(counters->pending_debit, counters->pending_credit).n -
+                                   total_of(counters->held.debit, counters->held.credit).n};
+            char dollars[DOLLARS_TEXT_SIZE];
             trouble(out, "capacity",
-                    "%llu payments are pending, and one day's %d files of %u lines hold %llu at most: the "
-                    "rest waits for another day; %s",
-                    (unsigned long long)waiting, FILE_MODIFIERS, (unsigned)lines, (unsigned long long)a_day,
-                    lines < FILE_LINES_MAX ? "raise limits.max_lines of the shard"
-                                           : "limits.max_lines is as high as it can be");
+                    "%llu payments (%s) are pending, but one day's %d files of %u lines hold at most %llu. "
+                    "The rest will wait for another day. %s",
+                    (unsigned long long)waiting, dollars_text(amount, dollars), FILE_MODIFIERS,
+                    (unsigned)lines, (unsigned long long)a_day,
+                    lines < FILE_LINES_MAX ? "Raise the shard's limits.max_lines"
+                                           : "The shard's limits.max_lines is already at its maximum");
         }
     }
     arena_release(&a);
@@ -184,42 +258,48 @@ static void fill_capacity(struct shard_summary *out, struct rows *rows, const st
 
 /* Held payments are the daily work of who screens them; one that nobody has looked at for a day is forgotten. */
 static void fill_held(struct shard_summary *out, struct rows *rows, const struct counters_row *counters,
-                      int64_t now_ms)
+                      const struct zone *zone, int64_t now_ms)
 {
     struct arena a = ARENA_INIT;
     struct transfer_row *oldest;
     size_t count = 0;
     char aba[ABA_TEXT_SIZE];
-    char time[TIME_TEXT_SIZE];
+    char time[DEADLINE_TEXT_SIZE];
+    char dollars[DOLLARS_TEXT_SIZE];
 
     uint64_t held = counters->held.count - counters->quarantined.count; /* Those are told of apart. */
+    struct cents amount = {total_of(counters->held.debit, counters->held.credit).n -
+                           total_of(counters->quarantined.debit, counters->quarantined.credit).n};
     out->held = counters->held;
     if (held > 0 && state_transfers(rows, 0, TRANSFER_HELD, 1, &a, &oldest, &count) == SG_OK && count > 0 &&
         now_ms - oldest[0].accepted_ms > HELD_TELL_MS) {
-        trouble(
-            out, "held",
-            "%llu payments are held, the oldest was accepted %s: 'shardgate transfers list %s --state held' "
-            "shows them, 'transfers release' and 'transfers refuse' decide",
-            (unsigned long long)held, time_text(oldest[0].accepted_ms, time),
-            aba_text((struct aba){(uint32_t)rows->group}, aba));
+        (void)shard_text(out, aba);
+        trouble(out, "held",
+                "%llu payment%s (%s) %s held for review. The oldest was accepted %s. Run 'shardgate "
+                "transfers list %s --state held', then 'shardgate transfers release %s ID' or 'shardgate "
+                "transfers refuse %s ID --reason TEXT'",
+                (unsigned long long)held, view_plural(held), dollars_text(amount, dollars),
+                held == 1 ? "is" : "are", local_time_text(zone, oldest[0].accepted_ms, now_ms, time), aba,
+                aba, aba);
     }
     arena_release(&a);
 }
 
 /* No file could be made with them, which should never happen: somebody mends what is wrong, or sends them anew. */
-static void fill_quarantined(struct shard_summary *out, const struct rows *rows,
-                             const struct counters_row *counters)
+static void fill_quarantined(struct shard_summary *out, const struct money *m)
 {
     char aba[ABA_TEXT_SIZE];
-    if (counters->quarantined.count > 0) {
-        trouble(out, "quarantined",
-                "%llu accepted payments are set aside, as no file could be made with them: 'shardgate "
-                "transfers list "
-                "%s --state quarantined -o wide' says why; then 'transfers release', or 'transfers cancel' "
-                "and send "
-                "them anew",
-                (unsigned long long)counters->quarantined.count,
-                aba_text((struct aba){(uint32_t)rows->group}, aba));
+    char dollars[DOLLARS_TEXT_SIZE];
+    if (m->count > 0) {
+        (void)shard_text(out, aba);
+        trouble(
+            out, "quarantined",
+            "%llu accepted payment%s (%s) could not be put into a file and %s quarantined. For the cause, "
+            "run 'shardgate transfers list %s --state quarantined -o wide'. Then run 'shardgate transfers "
+            "release %s ID', or 'shardgate transfers cancel ID --shard %s' and submit a new payment",
+            (unsigned long long)m->count, view_plural(m->count),
+            dollars_text(total_of(m->debit, m->credit), dollars), m->count == 1 ? "is" : "are", aba, aba,
+            aba);
     }
 }
 
@@ -232,10 +312,11 @@ static void fill_replicas(struct shard_summary *out, const struct lane_slot *s, 
 
     for (size_t i = 0; g->is_leader && i < g->replicas_count; i++) {
         if (g->replicas[i].is_rebuilding && !g->replicas[i].is_new) {
+            const char *name = l->founders[g->replicas[i].node - 1].name;
             trouble(out, "replica",
-                    "the replica on %s had wrong rows and gets its leader's: look at that node's "
-                    "disk and log",
-                    l->founders[g->replicas[i].node - 1].name);
+                    "the replica on %s had bad data and is being rebuilt from the leader. Check that node's "
+                    "disk, and run 'shardgate nodes log %s'",
+                    name, name);
         }
     }
     if (other != 0) {
@@ -267,6 +348,30 @@ static void fill_leading(struct shard_summary *out, const struct lane_slot *s, c
     (void)snprintf(out->stays, sizeof out->stays, "%s", s->stays);
 }
 
+struct rebuild_cause {
+    const char *text, *rest;
+};
+
+/* A replica stores why it is being rebuilt, and stored text does not change. Return the wording to show for it. */
+static struct rebuild_cause rebuild_cause_of(const char *stored)
+{
+    static const struct {
+        const char *stored, *shown;
+    } prefixes[] = {
+        {"its rows differ from those of the majority", "its data differs from the majority"},
+        {"an operator distrusts its rows", "an operator requested the rebuild"},
+        {"rows are missing or too many: they are not those that its set hash stands for",
+         "its rows do not match their stored hash"},
+    };
+    for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
+        size_t n = strlen(prefixes[i].stored);
+        if (strncmp(stored, prefixes[i].stored, n) == 0) {
+            return (struct rebuild_cause){prefixes[i].shown, stored + n};
+        }
+    }
+    return (struct rebuild_cause){"", stored};
+}
+
 void summary_fill_live(struct shard_summary *out, const struct lane *l, struct lane_slot *s)
 {
     struct shard_status st;
@@ -286,11 +391,12 @@ void summary_fill_live(struct shard_summary *out, const struct lane *l, struct l
     out->next_close_ms = st.next_close_ms;
     if (st.group.is_rebuilding && out->why[0] == '\0') {
         out->is_rebuilding = true;
+        struct rebuild_cause cause = rebuild_cause_of(st.group.why);
         (void)snprintf(out->why, sizeof out->why,
                        st.group.applied_index == 0
-                           ? "the replica on %s has no rows yet and gets its leader's: %s"
-                           : "the replica on %s had wrong rows and gets its leader's: %s",
-                       l->self->name, st.group.why);
+                           ? "the replica on %s has no data yet and is copying it from the leader: %s%s"
+                           : "the replica on %s had bad data and is being rebuilt from the leader: %s%s",
+                       l->self->name, cause.text, cause.rest);
     }
     out->lag = lag_of(&st.group);
     fill_leading(out, s, &st);
@@ -298,8 +404,20 @@ void summary_fill_live(struct shard_summary *out, const struct lane *l, struct l
     fill_replicas(out, s, &st.group);
 }
 
+/* Return the shard's time zone, or NULL (UTC) if it has no settings yet. */
+static const struct zone *zone_of(struct rows *rows, const struct node_options *o)
+{
+    struct arena a = ARENA_INIT;
+    struct settings s;
+    const struct zone *zone =
+        state_settings(rows, 0, &a, &s) == SG_OK ? o->zone(o->zone_impl, s.shard.zone) : NULL;
+    arena_release(&a);
+    return zone;
+}
+
 /* What the rows know, also on a follower and after a restart. */
-static void fill_rows(struct shard_summary *out, struct rows *rows, int64_t now_ms)
+static void fill_rows(struct shard_summary *out, struct rows *rows, const struct node_options *o,
+                      int64_t now_ms)
 {
     struct counters_row counters;
 
@@ -307,6 +425,7 @@ static void fill_rows(struct shard_summary *out, struct rows *rows, int64_t now_
         return; /* Nothing of them is to be believed. */
     }
     rows->group = out->group;
+    const struct zone *zone = zone_of(rows, o);
     fill_files(out, rows, now_ms);
     if (state_counters(rows, &counters) == SG_OK) {
         out->accepted_count = counters.accepted_count;
@@ -314,10 +433,10 @@ static void fill_rows(struct shard_summary *out, struct rows *rows, int64_t now_
         out->pending_debit = counters.pending_debit;
         out->pending_credit = counters.pending_credit;
         fill_capacity(out, rows, &counters, now_ms);
-        fill_held(out, rows, &counters, now_ms);
-        fill_quarantined(out, rows, &counters);
+        fill_held(out, rows, &counters, zone, now_ms);
+        fill_quarantined(out, &counters.quarantined);
     } else if (out->why[0] == '\0' && out->applied_index > 1) {
-        (void)snprintf(out->why, sizeof out->why, "its counters cannot be read");
+        (void)snprintf(out->why, sizeof out->why, "cannot read the shard's counters");
     }
 }
 
@@ -434,7 +553,7 @@ static void fill_figures(struct shard_summary *out, struct rows *rows, int64_t n
 
 void summary_fill_stored(struct shard_summary *out, struct rows *rows, const struct call *c, int64_t now_ms)
 {
-    fill_rows(out, rows, now_ms);
+    fill_rows(out, rows, &c->node->options, now_ms);
     if (c->request.kind == REQUEST_METRICS) {
         fill_figures(out, rows, now_ms);
     } else if (request_flag(&c->request, "day")) {

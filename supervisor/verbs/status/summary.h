@@ -11,6 +11,13 @@ struct stream_summary {
     struct money pending;
 };
 
+/* Sealed files of one stream that are due at the bank and not yet uploaded. */
+struct unsent_summary {
+    char stream[STREAM_NAME_SIZE_MAX + 1]; /* Empty in a shard without streams. */
+    uint32_t files_count;
+    struct cents amount; /* Debits plus credits. */
+};
+
 struct shard_summary {
     bool is_open;
     bool is_elsewhere; /* There is no replica here, or none any more: left out. */
@@ -20,14 +27,17 @@ struct shard_summary {
     struct money held;     /* Of those pending. */
     int64_t next_close_ms; /* Of a leader; of others where the request has the argument day. */
     struct shard_upload_totals uploads;
+    struct unsent_summary unsent[STREAMS_MAX];
+    size_t unsent_count;
     char why[256];      /* Why it is stopped or not open, or rebuilds its rows. */
     bool is_rebuilding; /* It gets its leader's rows, as its own were wrong. */
     /* Files on hold or overdue, uploads that fail again and again. */
     struct shard_trouble {
         const char *kind; /* "upload", "overdue", "replica" ... */
         bool is_deliberate;
-        char text[320];
-        size_t why_at; /* Where in text stands what the bank said; 0: it has nothing to do with a bank. */
+        char text[512];
+        size_t why_at,
+            why_size; /* The bank's error within text; why_size is 0 if the bank is not the cause. */
     } trouble[SUMMARY_TROUBLE_MAX];
     size_t deliberate_count; /* Of the troubles, those that an operator wants. */
     struct open_sum {
@@ -68,6 +78,10 @@ struct summary {
 /* One shard's: what its lane knows, on that lane's loop; then what its rows know and the request asks for, anywhere. */
 void summary_fill_live(struct shard_summary *out, const struct lane *l, struct lane_slot *s);
 void summary_fill_stored(struct shard_summary *out, struct rows *rows, const struct call *c, int64_t now_ms);
+
+/* Write ". 2 files ($1,250.00) are waiting", or nothing if there are none. Return out. */
+#define UNSENT_TEXT_SIZE 80
+const char *summary_unsent_text(uint64_t files_count, struct cents amount, char out[UNSENT_TEXT_SIZE]);
 
 /* Rows are read, and what the lanes found is put together, on read workers. There digest is called with it, too
  * (NULL: nobody is), and then done on lane 0; the summary is borrowed. */

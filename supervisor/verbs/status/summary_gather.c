@@ -54,7 +54,7 @@ static void part_read(struct work *w)
     for (size_t i = 0; i < p->shards_count; i++) {
         struct shard_summary *one = &p->shards[i];
         if (!can_read) {
-            (void)snprintf(one->why, sizeof one->why, "its store cannot be read");
+            (void)snprintf(one->why, sizeof one->why, "cannot read the shard's store");
         } else if (one->is_open && (!only_led || one->leader == l->self->id)) { /* Its leader tells. */
             summary_fill_stored(one, &rows, p->gather->call, p->now_ms);
         }

@@ -55,21 +55,19 @@ static void look_at_clocks(const struct node *n, json_t *rows)
     char text[256];
 
     if ((j.off & 1u << (n->self->id - 1)) != 0) {
-        (void)snprintf(
-            text, sizeof text,
-            "%lld ms %s the other nodes': it closes no window and leads nothing: set it right there "
-            "('chronyc tracking')",
-            ahead_ms < 0 ? -ahead_ms : ahead_ms, ahead_ms < 0 ? "behind" : "ahead of");
+        (void)snprintf(text, sizeof text,
+                       "this clock is %lld ms %s the other nodes, so this node closes no windows and leads "
+                       "no shards. Fix its clock ('chronyc tracking')",
+                       ahead_ms < 0 ? -ahead_ms : ahead_ms, ahead_ms < 0 ? "behind" : "ahead of");
         add(rows, "FAIL", "clocks", text);
     } else if (j.own.apart_ms != 0) {
-        (void)snprintf(
-            text, sizeof text,
-            "the nodes' are %lld ms apart and no majority says which is right: set them right ('chronyc "
-            "tracking')",
-            (long long)j.own.apart_ms);
+        (void)snprintf(text, sizeof text,
+                       "the node clocks are %lld ms apart, and no majority agrees on the time. Fix the "
+                       "clocks ('chronyc tracking')",
+                       (long long)j.own.apart_ms);
         add(rows, "FAIL", "clocks", text);
     } else {
-        (void)snprintf(text, sizeof text, "%lld ms from the other nodes'",
+        (void)snprintf(text, sizeof text, "this clock is within %lld ms of the other nodes",
                        ahead_ms < 0 ? -ahead_ms : ahead_ms);
         add(rows, "OK", "clocks", text);
     }
@@ -88,20 +86,20 @@ static void look_at_replicas(const struct summary *s, json_t *rows)
         stopped += !s->shards[i].is_rebuilding && s->shards[i].why[0] != '\0';
     }
     if (stopped > 0) {
-        (void)snprintf(
-            text, sizeof text,
-            "%zu of %zu replicas have stopped: 'shardgate shards list --unhealthy' at this node says why",
-            stopped, s->shards_count);
+        (void)snprintf(text, sizeof text,
+                       "%zu of %zu replicas stopped. For the cause, run 'shardgate shards list --unhealthy' "
+                       "against this node",
+                       stopped, s->shards_count);
         add(rows, "FAIL", "digests", text);
     } else if (rebuilding > 0) {
-        (void)snprintf(
-            text, sizeof text,
-            "%zu of %zu replicas had other rows than a majority and get theirs: if that comes again, look at "
-            "this machine's disk and memory",
-            rebuilding, s->shards_count);
+        (void)snprintf(text, sizeof text,
+                       "rebuilding %zu of %zu replicas that differed from the majority. If this happens "
+                       "again, check this machine's disk and memory",
+                       rebuilding, s->shards_count);
         add(rows, "WARN", "digests", text);
     } else {
-        (void)snprintf(text, sizeof text, "none of %zu replicas differs from a majority", s->shards_count);
+        (void)snprintf(text, sizeof text, "no replica differs from the majority (%zu checked)",
+                       s->shards_count);
         add(rows, "OK", "digests", text);
     }
 }
@@ -129,21 +127,20 @@ static void look_at_endpoints(const struct node *n, json_t *rows)
     }
     if (bad_count > 0) {
         (void)span_cstr(bad->name, name, sizeof name);
-        (void)snprintf(
-            text, sizeof text,
-            "%zu of %zu that this node has tried can't be used: 'shardgate endpoints show %s' says why",
-            bad_count, tried, name);
+        (void)snprintf(text, sizeof text,
+                       "this node cannot use %zu of the %zu that it tried. For the cause, run 'shardgate "
+                       "endpoints show %s'",
+                       bad_count, tried, name);
         add(rows, "FAIL", "endpoints", text);
     } else if (untried != NULL) {
         (void)span_cstr(untried->name, name, sizeof name);
         (void)snprintf(text, sizeof text,
-                       "%zu of %zu answered this node, which has not tried the others: 'shardgate endpoints "
-                       "probe %s' lets "
-                       "each node try one",
+                       "this node reached %zu of %zu and has not tried the rest. Test one from every node "
+                       "with 'shardgate endpoints probe %s'",
                        tried, all->endpoints_count, name);
         add(rows, "OK", "endpoints", text);
     } else {
-        (void)snprintf(text, sizeof text, "all %zu answered when they were last tried", tried);
+        (void)snprintf(text, sizeof text, "every endpoint answered its last request (%zu checked)", tried);
         add(rows, "OK", "endpoints", text);
     }
 }
@@ -159,7 +156,7 @@ static void look_at_program(const struct node *n, json_t *rows)
         add(rows, "WARN", "version", text);
         return;
     }
-    (void)snprintf(text, sizeof text, "%s, at level %u, as the nodes that this one hears",
+    (void)snprintf(text, sizeof text, "%s with format version %u, the same as every reachable node",
                    SHARDGATE_VERSION_TEXT, (unsigned)n->model->level.level);
     add(rows, "OK", "version", text);
 }
@@ -168,8 +165,7 @@ static void look_at_key(const struct node *n, json_t *rows)
 {
     char text[320];
     node_keys_trouble(n, n->self->id, text, sizeof text);
-    add(rows, text[0] == '\0' ? "OK" : "FAIL", "key",
-        text[0] == '\0' ? "this node opens what it has to" : text);
+    add(rows, text[0] == '\0' ? "OK" : "FAIL", "key", text[0] == '\0' ? "the encryption key is OK" : text);
 }
 
 static void warn_of_place(void *rows, const char *endpoint, const char *text)

@@ -23,7 +23,7 @@ static bool page_of(struct call *c, struct shards_page *out)
         return false;
     }
     if (out->limit == 0) {
-        call_fail(c, SG_INVALID, "limit: 0 rows; ask for 1 or more, or leave it out for all");
+        call_fail(c, SG_INVALID, "limit: must be 1 or more. Omit it to get all rows");
     }
     return out->limit > 0;
 }
@@ -169,7 +169,7 @@ void verb_shards_list(struct call *c, struct lane_slot *slot)
         return;
     }
     if (node.n > 0 && node_founder_named(c->node, node) == NULL) {
-        call_fail(c, SG_NOTFOUND, "there is no node %s: 'shardgate nodes list' shows them",
+        call_fail(c, SG_NOTFOUND, "there is no node %s. List the nodes with 'shardgate nodes list'",
                   span_cstr(node, name, sizeof name));
         return;
     }

@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "shard/ach/calendar/deadline.h"
+#include "shard/ach/rules/stream.h"
 #include "shardgate/version.h"
 #include "supervisor/base/shell.h"
 #include "supervisor/config/cluster_yaml.h"
@@ -46,7 +48,7 @@ void verb_ping(struct call *c, struct lane_slot *slot)
     (void)slot;
     (void)snprintf(why, sizeof why, "%s", n->refusal);
     if (n->state == NODE_RUNNING && !has_quorum) {
-        (void)snprintf(why, sizeof why, "%zu of %zu nodes are here and %zu are needed", here, nodes,
+        (void)snprintf(why, sizeof why, "no quorum: %zu of %zu nodes up, %zu needed", here, nodes,
                        nodes / 2 + 1);
     } else if (n->state == NODE_RUNNING && drain != NULL && may_read) {
         steering_text(drain, "is drained", why, sizeof why);
@@ -129,12 +131,13 @@ static void attention_disk(const struct node *n, struct symptoms *list)
         const struct kv *kv = n->options.lanes[i].kv;
         uint64_t free_bytes = kv->ops->free_bytes(kv->impl);
         if (free_bytes < STORE_FREE_SPACE_MIN_BYTES) {
-            char text[256];
-            (void)snprintf(text, sizeof text,
-                           "the disk of %s has %llu MiB left: it takes no payments until it has %llu: free "
-                           "space there, or 'shardgate leader transfer ABA' for what it leads",
-                           kv->name, (unsigned long long)(free_bytes >> 20),
-                           (unsigned long long)(STORE_FREE_SPACE_MIN_BYTES >> 20));
+            char text[384];
+            (void)snprintf(
+                text, sizeof text,
+                "the disk of %s has %llu MiB free, and the node accepts no payments below %llu MiB. Free "
+                "some space, or move its leaders with 'shardgate nodes drain %s --reason \"disk full\"'",
+                kv->name, (unsigned long long)(free_bytes >> 20),
+                (unsigned long long)(STORE_FREE_SPACE_MIN_BYTES >> 20), n->self->name);
             attention(list, "disk", n->self->name, text);
         }
     }
@@ -147,15 +150,16 @@ static void attention_certificate(const struct node *n, struct symptoms *list)
     char text[480];
 
     if (n->certificate_why[0] != '\0') {
-        (void)snprintf(text, sizeof text, "its new certificate was not taken, the old one goes on: %s",
+        (void)snprintf(text, sizeof text,
+                       "the node rejected its new certificate and still uses the old one: %s",
                        n->certificate_why);
         attention(list, "certificate", n->self->name, text);
     } else if (n->certificate_expires_s != 0 && left_s < (int64_t)CERTIFICATE_WARN_DAYS * 86400) {
-        (void)snprintf(
-            text, sizeof text,
-            "its certificate expires in %lld days: 'shardgate init DIR --certificate node/%s' makes a new "
-            "one, which it takes without a restart",
-            (long long)(left_s > 0 ? left_s / 86400 : 0), n->self->name);
+        uint64_t days = left_s > 0 ? (uint64_t)left_s / 86400 : 0;
+        (void)snprintf(text, sizeof text,
+                       "the node's certificate expires in %llu day%s. Renew it with 'shardgate init DIR "
+                       "--certificate node/%s'. The node loads the new one without a restart",
+                       (unsigned long long)days, view_plural(days), n->self->name);
         attention(list, "certificate", n->self->name, text);
     }
 }
@@ -172,32 +176,66 @@ static void attention_clocks(const struct node *n, struct symptoms *list)
         }
         long long ms = (long long)j.ahead_ms[i];
         (void)snprintf(text, sizeof text,
-                       "the clock of this node is %lld.%lld s %s the others': it closes nothing and gives "
-                       "leadership away; set it right there ('chronyc tracking', 'timedatectl')",
+                       "the node's clock is %lld.%lld s %s the others, so it closes no windows and gives up "
+                       "leadership. Fix its clock ('chronyc tracking', 'timedatectl')",
                        (ms < 0 ? -ms : ms) / 1000, (ms < 0 ? -ms : ms) % 1000 / 100,
                        ms < 0 ? "behind" : "ahead of");
         attention_cause(list, "clock", n->founders[i].name, text, "clock", n->founders[i].name);
     }
     if (j.own.apart_ms != 0) {
-        (void)snprintf(
-            text, sizeof text,
-            "the clocks of the nodes are %lld s apart and no majority says which is right: windows close by "
-            "the later one; set them right ('chronyc tracking', 'timedatectl')",
-            (long long)j.own.apart_ms / 1000);
+        (void)snprintf(text, sizeof text,
+                       "the node clocks are %lld s apart, and no majority agrees on the time. Windows close "
+                       "by the later clock. Fix the clocks ('chronyc tracking', 'timedatectl')",
+                       (long long)j.own.apart_ms / 1000);
         attention_cause(list, "clock", n->cluster, text, "clocks", "apart");
     }
 }
 
+/* Describe the files that wait for an endpoint, among the shards that have a replica on this node. */
+static const char *unsent_text(const struct node *n, const struct summary *s, struct span endpoint,
+                               char out[UNSENT_TEXT_SIZE])
+{
+    struct unsent_summary all = {.files_count = 0};
+    for (size_t i = 0; i < s->shards_count; i++) {
+        const struct shard_summary *one = &s->shards[i];
+        const struct catalog_shard *shard =
+            one->unsent_count == 0 ? NULL : catalog_model_shard(n->model, (struct aba){(uint32_t)one->group});
+        for (size_t k = 0; shard != NULL && k < one->unsent_count; k++) {
+            const struct stream_settings *stream =
+                stream_find(&shard->settings, span_str(one->unsent[k].stream));
+            bool has_own = stream != NULL && (stream->stays || stream->endpoint.n > 0);
+            if (span_eq(has_own ? stream->endpoint : shard->settings.endpoint, endpoint)) {
+                all.files_count += one->unsent[k].files_count;
+                all.amount.n += one->unsent[k].amount.n;
+            }
+        }
+    }
+    return summary_unsent_text(all.files_count, all.amount, out);
+}
+
+/* Return the time zone of a shard that uploads to this endpoint, or NULL (UTC) if none does. */
+static const struct zone *zone_of_endpoint(const struct node *n, struct span endpoint)
+{
+    const struct cluster_settings *all = &n->model->cluster;
+    for (size_t i = 0; i < all->shards_count; i++) {
+        if (span_eq(all->shards[i].endpoint, endpoint)) {
+            return n->options.zone(n->options.zone_impl, all->shards[i].zone);
+        }
+    }
+    return NULL;
+}
+
 /* What this node could not reach when it last tried, be it no leader of any shard there: the next one may be. */
-static void attention_endpoints(const struct node *n, struct symptoms *list)
+static void attention_endpoints(const struct node *n, const struct summary *s, struct symptoms *list)
 {
     const struct cluster_settings *all = &n->model->cluster;
     size_t told = 0;
     for (size_t i = 0; i < all->endpoints_count && told < ENDPOINTS_TOLD_MAX; i++) {
         struct bank_report r;
         char name[NAME_SIZE_MAX + 1];
-        char text[BANK_TEXT_SIZE + 256];
-        char time[TIME_TEXT_SIZE];
+        char text[BANK_TEXT_SIZE + 512];
+        char time[DEADLINE_TEXT_SIZE];
+        char waiting[UNSENT_TEXT_SIZE];
         if (!bank_report(n->options.lanes[0].bank, &all->endpoints[i], &r) ||
             (r.is_reachable && r.found != BANK_CLASS_NONE) || r.requests_count == 0) {
             continue;
@@ -206,9 +244,13 @@ static void attention_endpoints(const struct node *n, struct symptoms *list)
         const char *why = is_class ? r.why : r.failures[0].text;
         int64_t tried_ms = is_class ? r.probed_ms : r.failures[0].time_ms;
         (void)span_cstr(all->endpoints[i].name, name, sizeof name);
-        (void)snprintf(text, sizeof text,
-                       "%s could not use it at %s: %s: then 'shardgate endpoints probe %s'", n->self->name,
-                       time_text(tried_ms, time), why, name);
+        (void)snprintf(
+            text, sizeof text,
+            "%s cannot use %s (last tried %s): %s%s. After you fix it, run 'shardgate endpoints probe %s'",
+            n->self->name, name,
+            local_time_text(zone_of_endpoint(n, all->endpoints[i].name), tried_ms,
+                            loop_wall_ms(n->lanes[0].loop), time),
+            why, unsent_text(n, s, all->endpoints[i].name, waiting), name);
         attention_cause(list, "endpoint", name, text, "bank", why);
         told++;
     }
@@ -234,8 +276,8 @@ static void attention_pace(const struct node *n, struct symptoms *list)
             char text[320];
             if (pace_is_slow(of, &recent)) {
                 (void)snprintf(text, sizeof text,
-                               "a %s of lane %zu used %llu ms of CPU within the last two minutes, and all "
-                               "shards of the lane waited: 'shardgate nodes show %s' has the figures",
+                               "a %s on lane %zu used %llu ms of CPU in the last two minutes, which delayed "
+                               "every shard on that lane. See 'shardgate nodes show %s'",
                                pace_name(of), i, (unsigned long long)(recent.cpu_max_us / 1000),
                                n->self->name);
                 attention(list, "pace", n->self->name, text);
@@ -255,16 +297,17 @@ static void attention_missing(const struct node *n, size_t i, bool quorum, struc
         const struct node_settings *row = catalog_model_node(n->model, i + 1);
         bool is_new = row != NULL && placing_has_next(n, row);
         (void)snprintf(text, sizeof text,
-                       "%s, and is refused, as it may have forgotten votes and payments: start it with the "
-                       "directory it had; if that is lost, 'shardgate nodes replace %s' takes it in anew",
+                       "the node %s. It is refused because it may have lost votes and payments. Start it "
+                       "with its original directory. If that is lost, run 'shardgate nodes replace %s'",
                        is_new ? "has a new, empty data directory"
-                              : "has another data directory than the one it joined with",
+                              : "has a different data directory than it joined with",
                        m->founder->name);
     } else {
-        (void)snprintf(text, sizeof text,
-                       "does not answer %s%s: start shardgated there, then 'shardgate ping %s'",
-                       n->self->name, quorum ? "; its shards go on with the other nodes" : "",
-                       shell_word(m->founder->client, word, sizeof word));
+        (void)snprintf(
+            text, sizeof text,
+            "the node is unreachable from %s%s. Start shardgated on it, then check with 'shardgate ping %s'",
+            n->self->name, quorum ? ". Its shards keep running on the other nodes" : "",
+            shell_word(m->founder->client, word, sizeof word));
     }
     attention_cause(list, "node", m->founder->name, text, "node", m->founder->name);
 }
@@ -278,18 +321,16 @@ static void attention_standby(const struct node *n, uint64_t id, struct symptoms
     char word[SHELL_WORD_SIZE(ADDRESS_SIZE_MAX)];
 
     if (f != n->self && !member_is_alive(n, id)) {
-        (void)snprintf(
-            text, sizeof text,
-            "the standby does not answer %s: were this site lost now, what is accepted since would be, too: "
-            "'shardgate ping %s'",
-            n->self->name, shell_word(f->client, word, sizeof word));
+        (void)snprintf(text, sizeof text,
+                       "the standby is unreachable from %s. If this site were lost now, payments accepted "
+                       "since it stopped answering would be lost. Check it with 'shardgate ping %s'",
+                       n->self->name, shell_word(f->client, word, sizeof word));
         attention_cause(list, "standby", f->name, text, "node", f->name);
     } else if (members_standby_behind(n, id, &behind_ms) && behind_ms > STANDBY_TELL_MS) {
-        (void)snprintf(
-            text, sizeof text,
-            "the standby lacks something that is %u s old: look at the line between the sites, and at its "
-            "disk ('shardgate nodes show %s')",
-            behind_ms / 1000, f->name);
+        (void)snprintf(text, sizeof text,
+                       "the standby is %u s behind. Check the link between the sites and the standby's disk "
+                       "with 'shardgate nodes show %s'",
+                       behind_ms / 1000, f->name);
         attention_cause(list, "standby", f->name, text, "standby", f->name);
     }
 }
@@ -322,13 +363,13 @@ static size_t attention_nodes(const struct node *n, size_t stranded, struct symp
             }
             attention_missing(n, i, down <= node_members_count(n) / 2 && stranded == 0, list);
         } else if (m->founder != n->self && !m->has_status) {
-            (void)snprintf(text, sizeof text, "is starting: 'shardgate ping %s' says when it is up",
+            (void)snprintf(text, sizeof text, "the node is starting. Check it with 'shardgate ping %s'",
                            shell_word(m->founder->client, word, sizeof word));
-            attention(list, "node", m->founder->name, text);
+            attention_cause(list, "node", m->founder->name, text, SYMPTOM_STARTING, m->founder->name);
         } else if (m->founder != n->self && m->status.stopped_groups > 0) {
             (void)snprintf(text, sizeof text,
-                           "%u of its replicas are stopped: its log and 'shardgate --connect %s shards list' "
-                           "say why",
+                           "%u of the node's replicas stopped. For the cause, see its log or run 'shardgate "
+                           "--connect %s shards list'",
                            (unsigned)m->status.stopped_groups,
                            shell_word(m->founder->client, word, sizeof word));
             attention(list, "node", m->founder->name, text);
@@ -350,10 +391,10 @@ static void attention_quorum(const struct node *n, size_t down, struct symptoms 
     char text[256];
 
     (void)snprintf(text, sizeof text,
-                   "%zu of %zu nodes are here and %zu are needed: no payment is accepted and no file is sent "
-                   "until %zu more run%s: see 'shardgate nodes list'",
+                   "no quorum: %zu of %zu nodes up, %zu needed. The cluster accepts no payments and sends no "
+                   "files until you start %zu more node%s. Run 'shardgate nodes list'",
                    nodes - down, nodes, needed, needed - (nodes - down),
-                   needed - (nodes - down) == 1 ? "s" : "");
+                   view_plural(needed - (nodes - down)));
     attention(list, "quorum", n->cluster, text);
 }
 
@@ -366,8 +407,10 @@ static void attention_shard(const struct shard_summary *s, struct symptoms *list
     }
     for (size_t i = 0; i < s->trouble_count && i < SUMMARY_TROUBLE_MAX; i++) {
         const struct shard_trouble *t = &s->trouble[i];
-        if (t->why_at > 0) {
-            attention_cause(list, t->kind, aba, t->text, "bank", t->text + t->why_at);
+        if (t->why_size > 0) {
+            char why[BANK_TEXT_SIZE];
+            attention_cause(list, t->kind, aba, t->text, "bank",
+                            span_cstr(span_of(t->text + t->why_at, t->why_size), why, sizeof why));
         } else {
             symptoms_add(list, &(struct symptom){.kind = t->kind,
                                                  .subject = aba,
@@ -376,10 +419,12 @@ static void attention_shard(const struct shard_summary *s, struct symptoms *list
         }
     }
     if (s->trouble_count > SUMMARY_TROUBLE_MAX) {
-        char text[128];
+        char text[192];
+        size_t more = s->trouble_count - SUMMARY_TROUBLE_MAX;
         (void)snprintf(text, sizeof text,
-                       "%zu more of these: 'shardgate open-items list %s' and 'files list' show them",
-                       s->trouble_count - SUMMARY_TROUBLE_MAX, aba);
+                       "the shard has %zu more problem%s. Run 'shardgate open-items list %s' and 'shardgate "
+                       "files list %s'",
+                       more, view_plural(more), aba, aba);
         symptoms_add(list, &(struct symptom){.kind = "upload",
                                              .subject = aba,
                                              .text = text,
@@ -399,7 +444,7 @@ static void attention_leaderless(const struct summary *s, size_t count, struct s
     }
     if (i < s->shards_count) {
         (void)aba_text((struct aba){(uint32_t)s->shards[i].group}, aba);
-        (void)snprintf(text, sizeof text, "has no leader that this node knows of: 'shardgate leader show %s'",
+        (void)snprintf(text, sizeof text, "the shard has no known leader. Run 'shardgate leader show %s'",
                        aba);
         symptoms_add(list, &(struct symptom){.kind = "shard", .subject = aba, .text = text, .count = count});
     }
@@ -416,17 +461,20 @@ static void attention_unconfigured(const struct node *n, struct symptoms *list)
         if (s->made_for == 0) {
             continue;
         }
-        (void)snprintf(
-            text, sizeof text,
-            s->made_for == UNKNOWN_PARK
-                ? "nobody has configured it, and its payments are held: put it into the configuration "
-                  "without "
-                  "hold: ('shardgate config export' shows what it was given); 'shardgate transfers list %s "
-                  "--state "
-                  "held' has the ids for 'shardgate transfers release'"
-                : "nobody has configured it, and it sends by the settings of the template: put %s into the "
-                  "configuration ('shardgate config export' shows what it was given)",
-            aba_text(s->routing_number, aba));
+        (void)aba_text(s->routing_number, aba);
+        if (s->made_for == UNKNOWN_PARK) {
+            (void)snprintf(
+                text, sizeof text,
+                "the shard is not configured, so its payments are held. Add it to the configuration without "
+                "hold: ('shardgate config export' shows its current settings). Then run 'shardgate transfers "
+                "list %s --state held' and 'shardgate transfers release %s ID'",
+                aba, aba);
+        } else {
+            (void)snprintf(text, sizeof text,
+                           "the shard is not configured, and sends files with the template's settings. Add "
+                           "%s to the configuration ('shardgate config export' shows its current settings)",
+                           aba);
+        }
         attention_cause(list, "unconfigured", aba, text, "unconfigured", "");
     }
 }
@@ -436,12 +484,14 @@ static void attention_shared(const struct node *n, bool quorum, struct symptoms 
 {
     char text[400];
     if (n->catalog_failed) {
-        (void)snprintf(text, sizeof text, "its replica of the catalog has stopped, its shards go on: %s",
+        (void)snprintf(text, sizeof text,
+                       "the node's catalog replica has stopped, but its shards keep running: %s",
                        n->catalog_why);
         attention(list, "catalog", n->self->name, text);
     } else if (n->state == NODE_RUNNING && n->catalog_leader == 0 && quorum) {
         attention(list, "catalog", "catalog",
-                  "has no leader: the configuration cannot be changed until it has: 'shardgate nodes list'");
+                  "the catalog has no leader, so the configuration cannot be changed. Check the nodes with "
+                  "'shardgate nodes list'");
     }
     audit_trouble(n, quorum, text, sizeof text);
     if (text[0] != '\0') {
@@ -493,7 +543,7 @@ static void status_done(struct call *c, const struct summary *s)
     attention_keys(n, list);
     attention_pace(n, list);
     steering_attention(n, list);
-    attention_endpoints(n, list);
+    attention_endpoints(n, s, list);
     for (size_t i = 0; i < s->shards_count; i++) {
         without_leader += s->shards[i].leader == 0;
         leaderless += s->shards[i].leader == 0 && s->shards[i].why[0] == '\0';

@@ -228,10 +228,11 @@ size_t shards_stranded(const struct node *n, struct symptoms *list)
         }
         count++;
         (void)aba_text(s->settings.routing_number, aba);
-        (void)snprintf(text, sizeof text,
-                       "has no majority of its nodes: it accepts no payment and sends no file until they run "
-                       "again; if they are lost for good, 'shardgate backup restore FILE --shard %s'",
-                       aba);
+        (void)snprintf(
+            text, sizeof text,
+            "the shard has no quorum, so it accepts no payments and sends no files. Start its nodes. If they "
+            "are lost for good, run 'shardgate backup restore FILE --shard %s --reason TEXT'",
+            aba);
         symptoms_add(list, &(struct symptom){.kind = "quorum", .subject = aba, .text = text});
     }
     return count;

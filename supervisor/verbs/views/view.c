@@ -37,6 +37,11 @@ json_t *view_number(uint64_t n)
     return json_integer((json_int_t)n);
 }
 
+const char *view_plural(uint64_t count)
+{
+    return count == 1 ? "" : "s";
+}
+
 json_t *view_time(int64_t unix_ms)
 {
     char text[TIME_TEXT_SIZE];
@@ -62,6 +67,16 @@ bool view_fail(struct view *v, enum sg_err err, const char *fmt, ...)
     (void)vsnprintf(v->why, sizeof v->why, fmt, args);
     va_end(args);
     return false;
+}
+
+const struct zone *view_zone(const struct view *v)
+{
+    struct arena a = ARENA_INIT;
+    struct settings s;
+    bool is_known = v->zone != NULL && state_settings(v->rows, 0, &a, &s) == SG_OK;
+    const struct zone *zone = is_known ? v->zone(v->zone_impl, s.shard.zone) : NULL;
+    arena_release(&a);
+    return zone;
 }
 
 const char *view_node(const struct view *v, uint64_t id, char buffer[24])

@@ -195,6 +195,8 @@ json_t *view_time(int64_t unix_ms);
  * an answer must not.) */
 json_t *view_text(struct span s);
 json_t *view_number(uint64_t n);
+/* Return the ending of a regular noun after this count: "" for 1, otherwise "s". */
+const char *view_plural(uint64_t count);
 /* Takes value. */
 void view_add(json_t *object, const char *key, json_t *value);
 /* Takes value, at the end of the list. */

@@ -117,7 +117,7 @@ json_t *view_audit(struct view *v, const struct view_args *args)
     }
     arena_release(&a);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "record %llu of the audit trail cannot be read here", (unsigned long long)at);
+        (void)view_fail(v, err, "cannot read audit record %llu on this node", (unsigned long long)at);
         json_decref(list);
         return NULL;
     }
@@ -154,8 +154,7 @@ static enum sg_err walk_begin(struct walk *w, struct arena *a, uint64_t after)
 
 static json_t *walk_fail(struct walk *w, enum sg_err err)
 {
-    (void)view_fail(w->view, err, "record %llu of the audit trail cannot be read here",
-                    (unsigned long long)w->at);
+    (void)view_fail(w->view, err, "cannot read audit record %llu on this node", (unsigned long long)w->at);
     json_decref(w->list);
     json_decref(w->other);
     return NULL;
@@ -198,13 +197,14 @@ static enum sg_err check_link(struct walk *w, struct arena *a, const struct audi
     struct digest chain = audit_chain(&w->chain, l->number, l->encoded);
     enum sg_err err = SG_OK;
     if (memcmp(&chain, &l->chain, sizeof chain) != 0) {
-        add_fault(w, l->number, "does not follow from the record before: one of the two was changed");
+        add_fault(w, l->number,
+                  "does not match the hash of the previous record, so one of the two was changed");
     }
     if (r->kind == AUDIT_SIGNED) {
         if (r->head >= w->state.first) {
             err = r->head < l->number ? audit_link(w->view->rows, r->head, a, &head) : SG_CORRUPT;
             if (err == SG_OK && !span_eq(span_of(head.chain.b, DIGEST_SIZE), r->head_chain)) {
-                add_fault(w, r->head, "is not what was signed later");
+                add_fault(w, r->head, "does not match its later signature");
             }
         }
         w->bytes += r->certificate.n + r->signature.n;
@@ -229,7 +229,7 @@ json_t *view_audit_check(struct view *v, uint64_t after)
     }
     bool more = w.at + 1 < w.state.next;
     if (!more && memcmp(&w.chain, &w.state.head, sizeof w.chain) != 0) {
-        add_fault(&w, w.at, "is not the newest that was written");
+        add_fault(&w, w.at, "is not the last record that was written");
     }
     return json_pack("{s:i,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "v", 1, "first", view_number(w.state.first), "last",
                      view_number(w.state.next - 1), "checked", view_number(w.at - from), "faults", w.list,

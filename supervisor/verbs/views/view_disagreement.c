@@ -25,11 +25,11 @@ const char *disagreement_text(const struct group_status *g, struct aba aba, cons
     char number[ABA_TEXT_SIZE];
     bool both = r != NULL && r->has_counted && g->has_counted;
 
-    (void)snprintf(
-        out, DISAGREEMENT_TEXT_SIZE,
-        "files are on hold: the rows on %s and %s differ, and no third replica says which are right%s. "
-        "Start the third, or name the wrong one: 'shardgate replica rebuild %s %s --reason TEXT' (or %s)",
-        self, other, both ? "; each is right by its own count" : "; both are counting them",
-        aba_text(aba, number), other, self);
+    (void)snprintf(out, DISAGREEMENT_TEXT_SIZE,
+                   "uploads are paused: the replicas on %s and %s differ, with no third to break the tie%s. "
+                   "Start the third node, or rebuild the wrong replica with 'shardgate replica rebuild %s %s "
+                   "--reason TEXT' (or %s)",
+                   self, other, both ? ". Each passes its own check" : ". Both are checking their data",
+                   aba_text(aba, number), other, self);
     return out;
 }

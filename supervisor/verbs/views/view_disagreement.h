@@ -5,7 +5,7 @@
 #include "proto/base/units.h"
 #include "shard/engine/group.h"
 
-#define DISAGREEMENT_TEXT_SIZE 320
+#define DISAGREEMENT_TEXT_SIZE 448
 
 /* What is known, what it means and the command that helps, of a leader's status. self and
  * other are the names of its node and of the node that disagreement_with() gives. Returns out. */

@@ -31,7 +31,7 @@ static bool add_deadline(struct view *v, json_t *o, const struct file_row *f)
     enum sg_err err = state_window(v->rows, &f->seal.window, &w);
 
     if (err != SG_OK) {
-        return view_fail(v, err, "the window of file %llu cannot be read", (unsigned long long)f->seal.file);
+        return view_fail(v, err, "cannot read the window of file %llu", (unsigned long long)f->seal.file);
     }
     view_add(o, "upload_by", view_time(w.upload_by_ms));
     by_ms = has_ended ? 0 : w.upload_by_ms;
@@ -173,7 +173,7 @@ json_t *view_files(struct view *v, uint64_t before)
     enum sg_err err = state_files_page(v->rows, &page, &a, &rows, &count);
 
     if (err != SG_OK) {
-        (void)view_fail(v, err, "the files cannot be read");
+        (void)view_fail(v, err, "cannot read the files");
         arena_release(&a);
         return NULL;
     }
@@ -202,16 +202,15 @@ static bool fail_missing(struct view *v, struct span file, uint64_t number, cons
     err = err == SG_OK ? state_file_removed(v->rows, number, &removed_ms) : err;
     (void)aba_text(v->routing_number, aba);
     if (err == SG_OK) {
-        return view_fail(
-            v, SG_CONFLICT,
-            "file %s of shard %s was removed from every replica on %s, after its retention; a copy "
-            "may be in the audit_dir of a node",
-            text, aba, time_text(removed_ms, time));
+        return view_fail(v, SG_CONFLICT,
+                         "file %s of shard %s passed its retention period and was deleted from every replica "
+                         "on %s. A node's audit_dir may have a copy",
+                         text, aba, time_text(removed_ms, time));
     }
     return err == SG_NOTFOUND
-               ? view_fail(v, err, "shard %s has no file %s: 'shardgate files list %s' shows them", aba, text,
-                           aba)
-               : view_fail(v, err, "file %s cannot be read", text);
+               ? view_fail(v, err, "shard %s has no file %s. List its files with 'shardgate files list %s'",
+                           aba, text, aba)
+               : view_fail(v, err, "cannot read file %s", text);
 }
 
 bool view_file_find(struct view *v, struct span file, struct arena *a, struct file_row *out)
@@ -223,13 +222,13 @@ bool view_file_find(struct view *v, struct span file, struct arena *a, struct fi
     enum sg_err err;
 
     if (file.n == 0) {
-        return view_fail(v, SG_INVALID, "which file? give its number or its name");
+        return view_fail(v, SG_INVALID, "missing file number or name");
     }
     err = is_number ? state_file(v->rows, number, a, out) : state_file_by_name(v->rows, file, a, out);
     if (err == SG_NOTFOUND) {
         return fail_missing(v, file, is_number ? number : 0, text);
     }
-    return err == SG_OK || view_fail(v, err, "file %s cannot be read", text);
+    return err == SG_OK || view_fail(v, err, "cannot read file %s", text);
 }
 
 uint64_t view_file_number(struct view *v, struct span file)
@@ -284,7 +283,7 @@ bool view_file_bytes(struct view *v, struct span file, bool is_sent, uint64_t fr
     struct arena a = ARENA_INIT;
     struct file_row row = {.state = FILE_SEALED};
     struct encrypted_row encrypted;
-    char why[256] = "what is kept of it can't be read";
+    char why[256] = "cannot read the stored copy";
     bool is_found = view_file_find(v, file, &a, &row);
     bool is_encrypted = is_found && is_sent && has_encrypted(v, &row, &encrypted);
     enum sg_err err = SG_OK;
@@ -293,7 +292,7 @@ bool view_file_bytes(struct view *v, struct span file, bool is_sent, uint64_t fr
         /* What will go to the bank may have to be encrypted first: nobody should take this for it. */
         is_found =
             view_fail(v, SG_CONFLICT,
-                      "file %llu has not begun to go to the bank: without --sent you get it as it was built",
+                      "the upload of file %llu has not started. Omit --sent to get the file as it was built",
                       (unsigned long long)row.seal.file);
     } else if (is_found && (from == 0 || is_encrypted || !later_part(v, row.seal.file, from, out))) {
         err = is_encrypted ? state_encrypted_bytes(v->rows, row.seal.file, out)
@@ -330,25 +329,25 @@ json_t *view_file_verify(struct view *v, struct span file)
     }
     err = state_file_bytes(v->rows, row.seal.file, &data, why, sizeof why);
     if (err != SG_OK && err != SG_CONFLICT) {
-        (void)view_fail(v, err, "file %llu cannot be rebuilt: %s", (unsigned long long)row.seal.file, why);
+        (void)view_fail(v, err, "cannot rebuild file %llu: %s", (unsigned long long)row.seal.file, why);
         goto out;
     }
     rebuilt = err == SG_OK;
     err = state_settings_of_file(v->rows, &row.seal, row.level == 0 ? LEVEL_MIN : row.level, &a, &settings);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "the settings of file %llu cannot be read",
-                        (unsigned long long)row.seal.file);
+        (void)view_fail(v, err, "cannot read the settings of file %llu", (unsigned long long)row.seal.file);
         goto out;
     }
     checks = json_array();
-    check_line(checks, "this replica's bytes, kept or built from its rows: size and SHA-256 as sealed",
-               rebuilt, why);
+    check_line(checks, "this replica's copy (stored or rebuilt) has the sealed size and SHA-256", rebuilt,
+               why);
     if (rebuilt && row.totals_of != 0) {
         parsed = true; /* Its bytes are a text made of the row of another file. */
     } else if (rebuilt) {
         why[0] = '\0';
         parsed = ach_verify(span_bytes(&data), verify_leave_of(&settings), &totals, why, sizeof why) == SG_OK;
-        check_line(checks, "read back by the parser: counts, hash, totals, blocking", parsed, why);
+        check_line(checks, "the file parses, with correct counts, entry hash, totals and blocking", parsed,
+                   why);
     }
     o = view_file_row(v, &row);
     if (o == NULL) {
@@ -417,7 +416,7 @@ json_t *view_windows(struct view *v, uint64_t before)
     enum sg_err err = state_windows_page(v->rows, &page, &a, &rows, &count);
 
     if (err != SG_OK) {
-        (void)view_fail(v, err, "the windows cannot be read");
+        (void)view_fail(v, err, "cannot read the windows");
         arena_release(&a);
         return NULL;
     }
@@ -430,7 +429,7 @@ json_t *view_windows(struct view *v, uint64_t before)
     arena_release(&streams.arena);
     arena_release(&a);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "the settings of the windows cannot be read");
+        (void)view_fail(v, err, "cannot read the settings of the windows");
         json_decref(list);
         return NULL;
     }

@@ -42,7 +42,7 @@ static bool amount_parse(struct view *v, struct span text, struct cents *out)
 {
     *out = (struct cents){0};
     return text.n == 0 || view_dollars(text, out) ||
-           view_fail(v, SG_INVALID, "amount: dollars like 1250 or 1250.75");
+           view_fail(v, SG_INVALID, "amount: expected dollars, such as 1250 or 1250.75");
 }
 
 /* Transfers of a day lie together: the ledger says where. Those of a time before there was one are told
@@ -147,7 +147,7 @@ static bool trace_parse(struct view *v, struct span text, uint64_t *out)
     return text.n == 0 ||
            (number_parse(span_cstr(text, digits, sizeof digits), 15, out) &&
             *out % ((uint64_t)TRACE_SEQUENCE_MAX + 1) != 0) ||
-           view_fail(v, SG_INVALID, "trace: a trace number has 15 digits; its last seven will do");
+           view_fail(v, SG_INVALID, "trace: expected all 15 digits of a trace number, or its last 7");
 }
 
 json_t *view_find(struct view *v, const struct view_args *args)
@@ -170,8 +170,9 @@ json_t *view_find(struct view *v, const struct view_args *args)
     if (err != SG_OK) {
         json_decref(list);
         (void)view_fail(v, err,
-                        err == SG_NOKEY ? "names are encrypted, and there is no key for them here"
-                                        : "the transfers cannot be read");
+                        err == SG_NOKEY
+                            ? "cannot search by name: names are encrypted, and the key is not available here"
+                            : "cannot read the payments");
         return NULL;
     }
     return view_page("transfers", list, page.more ? page.next : 0, page.more);

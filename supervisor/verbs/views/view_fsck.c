@@ -26,7 +26,7 @@ static void check_log(const struct view *v, json_t *list)
     struct log_bounds bounds = {.first = 1};
     uint64_t count = 0;
     uint64_t term = 0;
-    char why[64] = "its bounds";
+    char why[64] = "the log bounds";
     enum sg_err err = log_bounds(r->kv, r->txn, r->group, &bounds);
     for (uint64_t i = bounds.first; err == SG_OK && i <= bounds.last; i++) {
         struct log_entry e;
@@ -49,7 +49,7 @@ static void check_rows(const struct view *v, json_t *list)
     err = err == SG_NOTFOUND ? SG_OK : err; /* Nothing was applied yet. */
     bool is_other = err == SG_OK && applied.has_set && applied.set != set;
     checked(v, list, "rows, up to entry", applied.index, is_other ? SG_CONFLICT : err,
-            is_other ? "some are missing, or stand where none should" : "a row");
+            is_other ? "there are missing or extra rows" : "a row");
 }
 
 static void check_files(struct view *v, json_t *list)
@@ -69,8 +69,8 @@ static void check_files(struct view *v, json_t *list)
             char text[256] = "";
             bytes_clear(&data);
             err = state_file_bytes(v->rows, files[i].seal.file, &data, text, sizeof text);
-            (void)snprintf(why, sizeof why, "file %" PRIu64 " is not what was sealed%s%s", files[i].seal.file,
-                           text[0] == '\0' ? "" : ": ", text);
+            (void)snprintf(why, sizeof why, "file %" PRIu64 " differs from the sealed file%s%s",
+                           files[i].seal.file, text[0] == '\0' ? "" : ": ", text);
             count += err == SG_OK;
             needs_key = needs_key || err == SG_NOKEY;
             err = err == SG_NOKEY ? SG_OK : err;

@@ -166,7 +166,7 @@ json_t *view_webhooks(struct view *v)
         }
     }
     if (err != SG_OK && err != SG_NOTFOUND) {
-        (void)view_fail(v, err, "the webhooks cannot be read");
+        (void)view_fail(v, err, "cannot read the webhooks");
         arena_release(&a);
         json_decref(list);
         return NULL;

@@ -43,7 +43,7 @@ json_t *view_inbound_list(struct view *v, uint64_t before)
     arena_release(&a);
     if (err != SG_OK) {
         json_decref(list);
-        (void)view_fail(v, err, "the inbound files cannot be read");
+        (void)view_fail(v, err, "cannot read the inbound files");
         return NULL;
     }
     return view_page("inbound", list, page.next, page.more);
@@ -60,12 +60,12 @@ static bool find(struct view *v, struct span number, struct arena *a, struct inb
     }
     if (i == 0 || i != number.n) {
         return view_fail(v, SG_INVALID,
-                         "an inbound file is named by its number: 'shardgate inbound list' has it");
+                         "expected an inbound file number. Find it with 'shardgate inbound list'");
     }
     enum sg_err err = state_inbound(v->rows, n, a, out);
     return err == SG_OK ||
            view_fail(v, err,
-                     err == SG_NOTFOUND ? "there is no inbound file %s" : "inbound file %s cannot be read",
+                     err == SG_NOTFOUND ? "there is no inbound file %s" : "cannot read inbound file %s",
                      span_cstr(number, text, sizeof text));
 }
 
@@ -94,10 +94,12 @@ bool view_inbound_bytes(struct view *v, struct span number, uint64_t from, struc
     }
     arena_release(&a);
     if (found && err != SG_OK) {
-        found = view_fail(v, err, "%s",
-                          err == SG_NOKEY      ? "its bytes are encrypted, and there is no key for them here"
-                          : err == SG_NOTFOUND ? "its bytes went, after its retention or for newer files"
-                                               : "its bytes cannot be read");
+        found = view_fail(
+            v, err, "%s",
+            err == SG_NOKEY ? "the contents are encrypted, and the key is not available here"
+            : err == SG_NOTFOUND
+                ? "the contents were deleted after the retention period, or to make space for newer files"
+                : "cannot read the contents");
     }
     out->n = out->n < FILE_PART_BYTES ? out->n : FILE_PART_BYTES;
     return found;

@@ -126,7 +126,7 @@ bool view_day(struct view *v, struct span date, int64_t *from_ms, int64_t *until
         return true;
     }
     if (day_parse(date, &day) != SG_OK) {
-        return view_fail(v, SG_INVALID, "date: %s is no day like 2026-11-30",
+        return view_fail(v, SG_INVALID, "date: %s is not a date such as 2026-11-30",
                          span_cstr(date, text, sizeof text));
     }
     err = state_settings(v->rows, 0, &a, &s);
@@ -140,10 +140,9 @@ bool view_day(struct view *v, struct span date, int64_t *from_ms, int64_t *until
     }
     arena_release(&a);
     if (err != SG_OK) {
-        return view_fail(v, err, "the shard's settings cannot be read");
+        return view_fail(v, err, "cannot read the shard's settings");
     }
-    return zone != NULL ||
-           view_fail(v, SG_INVALID, "the time zone of the shard's windows is not known on this machine");
+    return zone != NULL || view_fail(v, SG_INVALID, "the shard's time zone is not installed on this machine");
 }
 
 static bool ledger_read(struct view *v, int64_t *from_ms, int64_t until_ms, json_t *o)
@@ -171,7 +170,7 @@ static bool ledger_read(struct view *v, int64_t *from_ms, int64_t until_ms, json
     }
     err = err == SG_OK ? sum_rejected(v, &from, &until, &rejected) : err;
     if (err != SG_OK) {
-        return view_fail(v, err, "the ledger cannot be read");
+        return view_fail(v, err, "cannot read the ledger");
     }
     is_known = is_known && !spans_upgrade; /* Level 1 did not count abandoned files apart. */
     struct day_ledger l = ledger_between(&from, &until);

@@ -29,7 +29,7 @@ json_t *view_open_items(struct view *v)
     arena_release(&a);
     if (err != SG_OK) {
         json_decref(list);
-        (void)view_fail(v, err, "the open items cannot be read");
+        (void)view_fail(v, err, "cannot read the open items");
         return NULL;
     }
     return json_pack("{s:i,s:o}", "v", 1, "open_items", list);

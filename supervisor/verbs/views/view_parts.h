@@ -15,6 +15,8 @@ size_t view_limit(const struct view *v);
 json_t *view_page(const char *key, json_t *rows, uint64_t next, bool more);
 /* Notes the error; always false. */
 bool view_fail(struct view *v, enum sg_err err, const char *fmt, ...) PRINTF_LIKE(3, 4);
+/* Return the shard's time zone, or NULL (UTC) if its settings or the zone cannot be read. */
+const struct zone *view_zone(const struct view *v);
 /* Name of a node, or its number as text in buffer. */
 const char *view_node(const struct view *v, uint64_t id, char buffer[24]);
 /* By number or by name; false with v->err. */

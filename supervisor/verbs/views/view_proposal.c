@@ -11,7 +11,7 @@ static void say_payments(const struct view *v, uint64_t file, const uint64_t *me
                          struct arena *a, struct bytes *words)
 {
     bytes_printf(words, "file %llu: %s", (unsigned long long)file,
-                 count > 0 ? "of its payments only" : "all payments");
+                 count > 0 ? "only payments" : "all payments");
     for (size_t i = 0; i < count; i++) {
         struct transfer_row row;
         struct transfer t;
@@ -20,7 +20,7 @@ static void say_payments(const struct view *v, uint64_t file, const uint64_t *me
             transfer_decode(row.encoded, a, &t) == SG_OK) {
             bytes_append_span(words, t.id);
         } else {
-            bytes_printf(words, "one that can't be read here");
+            bytes_printf(words, "(a payment that this node cannot read)");
         }
     }
 }
@@ -28,9 +28,9 @@ static void say_payments(const struct view *v, uint64_t file, const uint64_t *me
 static void say_inbound(const struct command *c, struct bytes *words)
 {
     char sum[2 * SHA256_SIZE + 1];
-    bytes_printf(words, "file of the bank ");
+    bytes_printf(words, "inbound file ");
     bytes_append_span(words, c->inbound.name);
-    bytes_printf(words, ", %llu bytes with the SHA-256 %s", (unsigned long long)c->inbound.size_bytes,
+    bytes_printf(words, ", %llu bytes, SHA-256 %s", (unsigned long long)c->inbound.size_bytes,
                  hex_text(span_of(&c->inbound.sha256, SHA256_SIZE), sum));
     if (c->inbound.kind != INBOUND_AUTO) {
         bytes_printf(words, ", to be read as %s", inbound_kind_name(c->inbound.kind));
@@ -39,10 +39,10 @@ static void say_inbound(const struct command *c, struct bytes *words)
 
 static void say_bulk(const struct command *c, struct bytes *words)
 {
-    bytes_printf(words, "all payments held%s%s" SPAN_FMT "%s" SPAN_FMT,
-                 c->bulk.is_restored ? " by a restore" : "",
-                 c->bulk.originator.n > 0 ? ", of originator " : "", SPAN_ARG(c->bulk.originator),
-                 c->bulk.submitted_file.n > 0 ? ", of file " : "", SPAN_ARG(c->bulk.submitted_file));
+    bytes_printf(
+        words, "all payments held%s%s" SPAN_FMT "%s" SPAN_FMT, c->bulk.is_restored ? " by a restore" : "",
+        c->bulk.originator.n > 0 ? ", from originator " : "", SPAN_ARG(c->bulk.originator),
+        c->bulk.submitted_file.n > 0 ? ", from submitted file " : "", SPAN_ARG(c->bulk.submitted_file));
 }
 
 /* What would be done, in words: the numbers that whoever approves must compare. Ids and reasons are as
@@ -57,7 +57,7 @@ static json_t *act_text(const struct view *v, const struct proposal_row *p)
     if (command_decode(p->act, &a, &c) != SG_OK) {
         bytes_printf(&words, "unreadable");
     } else if (c.kind == COMMAND_SCREEN) {
-        bytes_printf(&words, "transfer ");
+        bytes_printf(&words, "payment ");
         bytes_append_span(&words, c.screen.id);
         reason = c.screen.reason;
     } else if (c.kind == COMMAND_RELEASE && c.release.file != 0) {
@@ -77,13 +77,13 @@ static json_t *act_text(const struct view *v, const struct proposal_row *p)
                      (unsigned long long)c.decide.item,
                      c.decide.allows        ? " may be paid again"
                      : c.decide.is_accepted ? " as accepted"
-                                            : ", its payment stays as it is");
+                                            : ", leaving its payment unchanged");
         reason = c.decide.reason;
     } else if (c.kind == COMMAND_INBOUND) {
         say_inbound(&c, &words);
     } else if (c.kind == COMMAND_REQUEUE) {
         say_payments(v, c.requeue.file, c.requeue.members, c.requeue.members_count, &a, &words);
-        bytes_printf(&words, " go with the next file");
+        bytes_printf(&words, " go into the next file");
         reason = c.requeue.reason;
     } else if (c.kind == COMMAND_ANSWER) {
         say_payments(v, c.answer.file, c.answer.members, c.answer.members_count, &a, &words);
@@ -142,7 +142,7 @@ json_t *view_proposals(struct view *v)
     arena_release(&a);
     if (err != SG_OK) {
         json_decref(list);
-        (void)view_fail(v, err, "the proposals of the shard cannot be read");
+        (void)view_fail(v, err, "cannot read the shard's proposals");
         return NULL;
     }
     return json_pack("{s:i,s:o}", "v", 1, "proposals", list);
@@ -163,10 +163,11 @@ json_t *view_proposal(struct view *v, struct span id)
     }
     arena_release(&a);
     if (o == NULL) {
-        (void)view_fail(v, err, "%s",
-                        err == SG_NOTFOUND
-                            ? "there is no such proposal: 'shardgate proposals list' shows them"
-                            : "the proposal cannot be read here: 'shardgate status' tells of damage");
+        (void)view_fail(
+            v, err, "%s",
+            err == SG_NOTFOUND
+                ? "there is no such proposal. List them with 'shardgate proposals list'"
+                : "cannot read the proposal on this node. Check for damage with 'shardgate status'");
     }
     return o;
 }

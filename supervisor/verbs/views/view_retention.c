@@ -33,7 +33,7 @@ json_t *view_retention(struct view *v, struct span before)
                       s.exported == EXPORT_NONE ? "none" : "first", "from", numbers(&from), "to",
                       numbers(&to));
     } else {
-        (void)view_fail(v, err, "what has stood for its retention cannot be read");
+        (void)view_fail(v, err, "cannot read the records that are past their retention period");
     }
     arena_release(&a);
     return o;

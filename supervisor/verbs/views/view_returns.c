@@ -59,7 +59,7 @@ static json_t *item_json(const struct view *v, const struct item_row *row)
     }
     if (row->fault != ITEM_FAULT_NONE) {
         view_add(o, "fault", json_string(item_fault_name(row->fault)));
-        view_add(o, "why", json_string(item_fault_text(row->fault)));
+        view_add(o, "why", json_string(item_fault_plain_text(row->fault)));
         view_add(o, "advice", json_string(item_advice(row)));
     }
     if (row->dishonored_by != 0) {
@@ -85,7 +85,7 @@ json_t *view_items(struct view *v, enum item_list which, uint64_t before)
     enum sg_err err = state_items_page(v->rows, &page, which, &a, &rows, &count);
     if (err != SG_OK) {
         arena_release(&a);
-        (void)view_fail(v, err, "what came back from the bank cannot be read");
+        (void)view_fail(v, err, "cannot read the returns and NOCs");
         return NULL;
     }
     json_t *list = json_array();
@@ -134,7 +134,7 @@ json_t *view_rates(struct view *v)
     err = err == SG_OK || err == SG_NOTFOUND ? state_rates(v->rows, today, &a, &rates, &count) : err;
     if (err != SG_OK) {
         arena_release(&a);
-        (void)view_fail(v, err, "return rates cannot be read");
+        (void)view_fail(v, err, "cannot read the return rates");
         return NULL;
     }
     json_t *list = json_array();
@@ -251,9 +251,9 @@ json_t *view_item(struct view *v, struct span number)
         add_records(v, o, &row);
     } else {
         (void)view_fail(v, err,
-                        err == SG_NOTFOUND ? "there is no item %s: 'shardgate returns list' and 'shardgate "
-                                             "exceptions list' tell their numbers"
-                                           : "item %s cannot be read",
+                        err == SG_NOTFOUND ? "there is no item %s. Find its number with 'shardgate returns "
+                                             "list' or 'shardgate exceptions list'"
+                                           : "cannot read item %s",
                         text);
     }
     arena_release(&a);

@@ -16,7 +16,7 @@ json_t *view_hash(struct view *v)
     enum sg_err err = applied_row_get(v->rows, &applied);
 
     if (err != SG_OK) {
-        (void)view_fail(v, err, "the applied state of shard %s cannot be read",
+        (void)view_fail(v, err, "cannot read the applied state of shard %s",
                         aba_text(v->routing_number, aba));
         return NULL;
     }
@@ -42,7 +42,7 @@ json_t *view_events(struct view *v, uint64_t after)
     }
     err = err == SG_OK ? state_event_refs(v->rows, rows, count, &a, &refs) : err;
     if (err != SG_OK) {
-        (void)view_fail(v, err, "the events cannot be read");
+        (void)view_fail(v, err, "cannot read the events");
         arena_release(&a);
         return NULL;
     }
@@ -126,8 +126,9 @@ static json_t *answer_summary(const struct command *c)
                             (unsigned long long)c->requeue.from);
     }
     if (c->kind == COMMAND_RETURNS) {
-        return json_sprintf("%zu items of inbound file %llu, up to line %llu", c->returns.items_count,
-                            (unsigned long long)c->returns.inbound, (unsigned long long)c->returns.upto.line);
+        return json_sprintf("%zu item%s of inbound file %llu, up to line %llu", c->returns.items_count,
+                            view_plural(c->returns.items_count), (unsigned long long)c->returns.inbound,
+                            (unsigned long long)c->returns.upto.line);
     }
     return c->inbound.number == 0
                ? view_text(c->inbound.name)
@@ -138,8 +139,8 @@ static json_t *answer_summary(const struct command *c)
 static json_t *expire_summary(const struct command *c)
 {
     return c->expire.count == 0
-               ? json_sprintf("exported up to file %llu", (unsigned long long)c->expire.exported.file)
-               : json_sprintf("up to %u rows", c->expire.count);
+               ? json_sprintf("archived up to file %llu", (unsigned long long)c->expire.exported.file)
+               : json_sprintf("up to %u row%s", c->expire.count, view_plural(c->expire.count));
 }
 
 static json_t *hold_summary(bool is_shard, uint64_t file, const char *window)
@@ -172,7 +173,8 @@ static json_t *command_summary(const struct command *c)
 {
     switch (c->kind) {
     case COMMAND_SUBMIT:
-        return json_sprintf("%zu transfers", c->submit.transfers_count);
+        return json_sprintf("%zu payment%s", c->submit.transfers_count,
+                            view_plural(c->submit.transfers_count));
     case COMMAND_CANCEL:
         return view_text(c->cancel.id);
     case COMMAND_SCREEN:
@@ -205,7 +207,8 @@ static json_t *command_summary(const struct command *c)
     case COMMAND_HOOK:
         return hook_summary(c);
     case COMMAND_QUARANTINE:
-        return json_sprintf("%zu transfers of %s", c->quarantine.misfits_count, c->quarantine.window.name);
+        return json_sprintf("%zu payment%s of %s", c->quarantine.misfits_count,
+                            view_plural(c->quarantine.misfits_count), c->quarantine.window.name);
     case COMMAND_INBOUND:
     case COMMAND_RETURNS:
     case COMMAND_DECIDE:
@@ -227,11 +230,12 @@ static json_t *command_summary(const struct command *c)
     case COMMAND_REJECT:
         return view_number(c->proposal);
     case COMMAND_REKEY:
-        return json_sprintf("%zu transfers to key %u", c->rekey.ciphers_count, c->rekey.key);
+        return json_sprintf("%zu payment%s to key %u", c->rekey.ciphers_count,
+                            view_plural(c->rekey.ciphers_count), c->rekey.key);
     case COMMAND_EXPIRE:
         return expire_summary(c);
     case COMMAND_LEVEL:
-        return json_sprintf("to level %u", c->level_change.to);
+        return json_sprintf("to format version %u", c->level_change.to);
     case COMMAND_NONE:
     case COMMAND_KINDS:
         break;
@@ -385,7 +389,7 @@ static bool add_counters(struct view *v, json_t *o)
     if (err == SG_NOTFOUND) {
         memset(&c, 0, sizeof c);
     } else if (err != SG_OK) {
-        return view_fail(v, err, "the counters of the shard cannot be read");
+        return view_fail(v, err, "cannot read the shard's counters");
     }
     view_add(o, "pending",
              json_pack("{s:I,s:I,s:I}", "entries", (json_int_t)c.pending_count, "debit_cents",
@@ -419,7 +423,7 @@ static bool add_retention(struct view *v, json_t *o, const struct settings *s)
     view_add(o, "kept_since", view_time(oldest.sealed_ms));
     view_add(o, "removed_files", view_number(c.removed_file));
     arena_release(&a);
-    return err == SG_OK || view_fail(v, err, "the oldest file of the shard cannot be read");
+    return err == SG_OK || view_fail(v, err, "cannot read the shard's oldest file");
 }
 
 /* What the log says of its endpoint: nothing, as long as every probe found it full. */
@@ -431,7 +435,7 @@ static bool add_class(struct view *v, json_t *o)
 
     if (err != SG_OK) {
         arena_release(&a);
-        return view_fail(v, err, "what the endpoint promises cannot be read");
+        return view_fail(v, err, "cannot read the endpoint's class");
     }
     view_add(o, "endpoint_class",
              json_string(bank_class_name(row.promise == BANK_CLASS_UNKNOWN ? BANK_CLASS_FULL : row.promise)));
@@ -480,7 +484,7 @@ static bool add_streams(struct view *v, json_t *o, const struct settings *s, con
     } else {
         json_decref(list);
     }
-    return err == SG_OK || view_fail(v, err, "the streams of the shard cannot be read");
+    return err == SG_OK || view_fail(v, err, "cannot read the shard's streams");
 }
 
 /* What should be at the bank by now and is not. Offline nobody knows what time it is. */
@@ -507,7 +511,7 @@ static bool add_overdue(struct view *v, json_t *o)
     }
     arena_release(&a);
     view_add(o, "overdue", list);
-    return err == SG_OK || view_fail(v, err, "the open files of the shard cannot be read");
+    return err == SG_OK || view_fail(v, err, "cannot read the shard's open files");
 }
 
 /* What people keep from the bank for a while. */
@@ -546,7 +550,7 @@ static bool add_holds(struct view *v, json_t *o)
     }
     arena_release(&a);
     view_add(o, "holds", list);
-    return err == SG_OK || view_fail(v, err, "the holds of the shard cannot be read");
+    return err == SG_OK || view_fail(v, err, "cannot read the shard's holds");
 }
 
 json_t *view_shard(struct view *v, const struct shard_status *live)
@@ -561,7 +565,7 @@ json_t *view_shard(struct view *v, const struct shard_status *live)
     view_add(o, "v", json_integer(1));
     view_add(o, "routing_number", json_string(aba_text(v->routing_number, aba)));
     if (err != SG_OK) {
-        (void)view_fail(v, err, "shard %s: its applied state cannot be read here", aba);
+        (void)view_fail(v, err, "cannot read the applied state of shard %s on this node", aba);
         goto err_after_object;
     }
     if (live != NULL) {
@@ -588,7 +592,7 @@ json_t *view_shard(struct view *v, const struct shard_status *live)
             goto err_after_object;
         }
     } else if (err != SG_NOTFOUND) {
-        (void)view_fail(v, err, "shard %s: its settings cannot be read here", aba);
+        (void)view_fail(v, err, "cannot read the settings of shard %s on this node", aba);
         goto err_after_object;
     }
     arena_release(&a);
@@ -622,10 +626,10 @@ json_t *view_settings(struct view *v, struct bytes *out)
                       "shard_level", (json_int_t)settings.level);
         CHECK(o != NULL);
     } else if (err == SG_NOTFOUND) {
-        (void)view_fail(v, SG_UNAVAILABLE, "shard %s has no settings yet: try again",
+        (void)view_fail(v, SG_UNAVAILABLE, "shard %s has no settings yet. Try again",
                         aba_text(v->routing_number, aba));
     } else {
-        (void)view_fail(v, err, "shard %s: its settings cannot be read here",
+        (void)view_fail(v, err, "cannot read the settings of shard %s on this node",
                         aba_text(v->routing_number, aba));
     }
     arena_release(&a);

@@ -53,7 +53,7 @@ static json_t *sign_json(const struct symptom *s)
 {
     struct bytes text = BYTES_NONE;
     if (s->says != NULL) {
-        bytes_printf(&text, "%s says: ", s->says);
+        bytes_printf(&text, "%s reports: ", s->says);
     }
     bytes_printf(&text, "%s", s->text);
     json_t *o = json_pack("{s:s,s:s,s:o}", "kind", s->kind, "subject", s->subject, "text",
@@ -120,6 +120,10 @@ void symptoms_join(struct symptoms *all, const json_t *rows, const char *says,
                             .subject = field(row, "subject"),
                             .text = field(row, "text"),
                             .cause = json_string_value(json_object_get(row, "cause"))};
+        if (says != NULL && s.cause != NULL &&
+            strncmp(s.cause, SYMPTOM_STARTING, strlen(SYMPTOM_STARTING)) == 0) {
+            continue;
+        }
         s.is_deliberate = json_is_true(json_object_get(row, "deliberate"));
         s.says = says != NULL && is_view(s.kind) ? says : NULL;
         symptoms_add(all, &s);

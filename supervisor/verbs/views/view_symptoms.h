@@ -11,6 +11,10 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+/* Begins the cause "this node has no heartbeat from that one yet". symptoms_join() drops it from other nodes' rows: a node
+ * that has just started sees every peer so. */
+#define SYMPTOM_STARTING "starting"
+
 struct symptom {
     const char *kind, *subject, *text;
     const char *cause;  /* NULL: signs whose texts differ in their subjects only have the same one. */

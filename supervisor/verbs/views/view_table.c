@@ -103,10 +103,10 @@ static json_t *file_waits(const struct view *v, const struct shard_status *live,
     }
     struct bytes text = BYTES_NONE;
     if (cause->file == 0) {
-        bytes_printf(&text, "the endpoint's probe fails: %s", cause->last_error);
+        bytes_printf(&text, "the endpoint probe is failing: %s", cause->last_error);
     } else {
-        bytes_printf(&text, "the upload of file %llu fails at step %s: %s", (unsigned long long)cause->file,
-                     cause->step, cause->last_error);
+        bytes_printf(&text, "the upload of file %llu is failing at step %s: %s",
+                     (unsigned long long)cause->file, cause->step, cause->last_error);
     }
     waits = view_text(span_bytes(&text));
     bytes_release(&text);

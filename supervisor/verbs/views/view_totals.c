@@ -64,7 +64,7 @@ static bool add_dates(struct view *v, const struct file_row *f, json_t *o, json_
     bytes_release(&list);
     arena_release(&one);
     arena_release(&a);
-    return err == SG_OK || view_fail(v, err, "the entries of file %" PRIu64 " cannot be read", f->seal.file);
+    return err == SG_OK || view_fail(v, err, "cannot read the entries of file %" PRIu64 "", f->seal.file);
 }
 
 /* Takes what is in words, and empties it. */
@@ -147,7 +147,8 @@ json_t *view_file_totals(struct view *v, struct span file)
     json_t *o = NULL;
     if (view_file_find(v, file, &a, &f) && f.totals_of != 0) {
         (void)view_fail(v, SG_INVALID,
-                        "file %" PRIu64 " tells the totals of file %" PRIu64 ": ask for that one",
+                        "file %" PRIu64 " is the control totals file for file %" PRIu64
+                        ". Ask for that file instead",
                         f.seal.file, f.totals_of);
     } else if (v->err == SG_OK) {
         o = totals(v, &f);

@@ -89,7 +89,7 @@ static enum sg_err add_window(struct view *v, json_t *steps, const struct file_r
     char text[160];
     enum sg_err err = state_window(v->rows, &f->seal.window, &w);
     if (err == SG_OK) {
-        (void)snprintf(text, sizeof text, "window %s%s%s", w.id.name, w.manual ? ", by hand" : "",
+        (void)snprintf(text, sizeof text, "window %s%s%s", w.id.name, w.manual ? ", closed manually" : "",
                        w.late ? ", late" : "");
         step(steps, "closed", w.closed_ms, w.index, span_str(text));
     }
@@ -124,7 +124,7 @@ static enum sg_err trace_sealed(struct view *v, json_t *o, json_t *steps, const 
         step(steps, "sealing", draft.time_ms, draft.index, span_str("its file is being sealed"));
         err = SG_OK;
     } else if (err == SG_NOTFOUND && state_file_removed(v->rows, row->file, &removed_ms) == SG_OK) {
-        step(steps, "removed", removed_ms, 0, span_str("its file has stood for its retention"));
+        step(steps, "removed", removed_ms, 0, span_str("its file passed the retention period"));
         err = SG_OK;
     } else if (err == SG_OK) {
         add_place(v, o, row, &f);
@@ -165,8 +165,9 @@ static enum sg_err add_formers(struct view *v, json_t *steps, const struct trans
             (void)snprintf(text, sizeof text, "file %" PRIu64 ", window %s", f.seal.file, f.seal.window.name);
             step(steps, "sealed", f.sealed_ms, f.seal_index, span_str(text));
             (void)snprintf(text, sizeof text,
-                           "the bank had rejected file %" PRIu64
-                           " (%s), where its trace number ended in %07" PRIu32 ": it goes with the next one",
+                           "the bank rejected file %" PRIu64
+                           " (%s), in which the trace number ended in %07" PRIu32
+                           ". The payment goes into the next file",
                            f.seal.file, span_cstr(f.seal.name, name, sizeof name), formers[i].trace);
             step(steps, "requeued", formers[i].time_ms, formers[i].index, span_str(text));
         }
@@ -211,7 +212,7 @@ json_t *view_trace(struct view *v, struct span id)
     if (o != NULL) {
         json_t *steps = json_array();
         view_add(o, "v", json_integer(1));
-        step(steps, "accepted", row.accepted_ms, row.index, span_str("durable on a quorum and applied"));
+        step(steps, "accepted", row.accepted_ms, row.index, span_str("committed by a quorum and applied"));
         err = add_holds(v, steps, &row, t.id, &seen);
         err = err == SG_OK ? add_formers(v, steps, &row) : err;
         if (err == SG_OK && row.file != 0) {
@@ -224,7 +225,7 @@ json_t *view_trace(struct view *v, struct span id)
     }
     arena_release(&a);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "what became of the transfer cannot be read");
+        (void)view_fail(v, err, "cannot read the payment's history");
         json_decref(o);
         return NULL;
     }

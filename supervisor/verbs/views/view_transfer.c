@@ -232,7 +232,7 @@ json_t *view_one_payment(struct view *v, const struct transfer_row *row, const s
     json_t *o = NULL;
     enum sg_err err = view_payment(v, &(struct payment_viewer){.arena = a}, row, t, PAYMENT_NONE, &o);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "the payment's status cannot be read");
+        (void)view_fail(v, err, "cannot read the payment's status");
     }
     return o;
 }
@@ -243,20 +243,20 @@ static bool fail_missing(struct view *v, struct span id, const char *text)
     struct removed_transfer was;
     char aba[ABA_TEXT_SIZE];
     char time[TIME_TEXT_SIZE];
-    char file[96] = "cancelled";
+    char file[96] = "canceled";
     char word[SHELL_WORD_SIZE(TRANSFER_ID_SIZE_MAX)];
     enum sg_err err = state_transfer_removed(v->rows, id, &was);
 
     (void)aba_text(v->routing_number, aba);
     if (err != SG_OK) {
-        return err == SG_NOTFOUND
-                   ? view_fail(v, err, "shard %s has accepted no transfer with the id %s", aba, text)
-                   : view_fail(v, err, "transfer %s cannot be read", text);
+        return err == SG_NOTFOUND ? view_fail(v, err, "shard %s has no payment with ID %s", aba, text)
+                                  : view_fail(v, err, "cannot read payment %s", text);
     }
     if (was.ahead_ms != 0) {
-        return view_fail(v, SG_CONFLICT,
-                         "transfer %s never came to shard %s: its file was cancelled before, on %s", text,
-                         aba, time_text(was.ahead_ms, time));
+        return view_fail(
+            v, SG_CONFLICT,
+            "payment %s never reached shard %s, because its submitted file was canceled first, on %s", text,
+            aba, time_text(was.ahead_ms, time));
     }
     if (was.file != 0) {
         (void)snprintf(file, sizeof file, "%s file %llu",
@@ -270,8 +270,8 @@ static bool fail_missing(struct view *v, struct span id, const char *text)
     }
     return view_fail(
         v, SG_CONFLICT,
-        "transfer %s was accepted by shard %s, %s, and removed from every replica after its retention: "
-        "'shardgate transfers trace --archive DIR %s%s' finds it in an archive",
+        "payment %s was accepted by shard %s, %s, and deleted from every replica after its retention period. "
+        "Find it in an archive with 'shardgate transfers trace --archive DIR %s%s'",
         text, aba, file, text[0] == '-' ? "-- " : "", shell_word(text, word, sizeof word));
 }
 
@@ -299,7 +299,7 @@ static bool check_originals(struct view *v, const struct transfer *t)
                          ". Reading it needs the role read.",
                          SPAN_ARG(v->submitter));
     }
-    return err == SG_OK || view_fail(v, err, "the payment's original cannot be read");
+    return err == SG_OK || view_fail(v, err, "cannot read the original payment");
 }
 
 bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct transfer_row *row,
@@ -325,7 +325,7 @@ bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct 
     if (err == SG_NOTFOUND) {
         return fail_missing(v, id, span_cstr(id, text, sizeof text));
     }
-    return err == SG_OK || view_fail(v, err, "transfer %s cannot be read", span_cstr(id, text, sizeof text));
+    return err == SG_OK || view_fail(v, err, "cannot read payment %s", span_cstr(id, text, sizeof text));
 }
 
 /* Set *out to a payment's 15-digit trace number, or leave it if there is none. Return false with v->err. */
@@ -335,7 +335,7 @@ static bool find_trace_number(struct view *v, const struct transfer_row *row, st
     enum sg_err err = row->file == 0 ? SG_NOTFOUND : state_file(v->rows, row->file, a, &f);
     err = err == SG_OK ? state_trace_number(v->rows, &f.seal, row->trace, out) : err;
     /* SG_NOTFOUND: its file is still being sealed, or retention has removed it. */
-    return err == SG_OK || err == SG_NOTFOUND || view_fail(v, err, "the payment's file cannot be read");
+    return err == SG_OK || err == SG_NOTFOUND || view_fail(v, err, "cannot read the payment's file");
 }
 
 json_t *view_transfer(struct view *v, struct span id)
@@ -376,7 +376,7 @@ static bool state_parse(struct view *v, struct span text, enum transfer_state *o
         }
     }
     return view_fail(v, SG_INVALID,
-                     "state: %s is none of pending, in_file, cancelled, held, quarantined, returned, "
+                     "state: %s is not one of pending, in_file, cancelled, held, quarantined, returned, "
                      "prenote_failed, changed, reconciled",
                      span_cstr(text, word, sizeof word));
 }
@@ -395,7 +395,7 @@ json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state_tex
     enum sg_err err;
 
     if (status_text.n > 0 && status == PAYMENT_NONE) {
-        (void)view_fail(v, SG_INVALID, "status: give one of %s", PAYMENT_STATUS_CHOICES);
+        (void)view_fail(v, SG_INVALID, "status: expected one of %s", PAYMENT_STATUS_CHOICES);
         goto err_after_list;
     }
     if (!state_parse(v, state_text, &state, &is_part)) {
@@ -414,7 +414,7 @@ json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state_tex
         }
     }
     if (err != SG_OK) {
-        (void)view_fail(v, err, "the transfers cannot be read");
+        (void)view_fail(v, err, "cannot read the payments");
         goto err_after_list;
     }
     arena_release(&a);
