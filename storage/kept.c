@@ -54,7 +54,7 @@ enum sg_err kept_mark(struct kv *kv, struct kv_txn *txn, uint64_t group, uint64_
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != 8) {
-        return kv_corrupt(kv, KV_META, mark_key(key, group), "no mark of kept files");
+        return kv_corrupt(kv, KV_META, mark_key(key, group), "invalid file cache marker");
     }
     *number = be64_get(value.p);
     return SG_OK;
@@ -120,7 +120,7 @@ enum sg_err kept_keyed(struct kv *kv, struct kv_txn *txn, uint64_t group, uint32
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != KEYED_SIZE) {
-        return kv_corrupt(kv, KV_META, other_key(at, group, 'k'), "no key of kept files");
+        return kv_corrupt(kv, KV_META, other_key(at, group, 'k'), "invalid file cache key");
     }
     *key = be32_get(value.p);
     *number = be64_get(value.p + 4);
@@ -186,7 +186,7 @@ enum sg_err kept_copied(struct kv *kv, struct kv_txn *txn, uint64_t group, uint6
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != 8) {
-        return kv_corrupt(kv, KV_META, other_key(key, group, 'c'), "no cursor of copied events");
+        return kv_corrupt(kv, KV_META, other_key(key, group, 'c'), "invalid audit copy cursor");
     }
     *cursor = be64_get(value.p);
     return SG_OK;

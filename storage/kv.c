@@ -176,7 +176,7 @@ static enum sg_err read_result(struct kv *kv, enum kv_table table, struct span k
         return err;
     }
     atomic_store(&kv->broken, true);
-    return kv_corrupt(kv, table, key, "page of the store");
+    return kv_corrupt(kv, table, key, "damaged store page");
 }
 
 enum sg_err kv_get(struct kv *kv, struct kv_txn *txn, enum kv_table table, struct span key,

@@ -411,11 +411,11 @@ enum sg_err journal_read(struct disk *disk, uint64_t epoch, uint64_t after, jour
     enum sg_err err = find_blocks(disk, &f);
     size_t count = err == SG_OK ? in_order(&f, epoch, after, last, &flushed) : 0;
     if (err == SG_OK && flushed > *last) {
-        (void)snprintf(why, why_size, "records %" PRIu64 " to %" PRIu64 " of the journal can't be read",
-                       *last + 1, flushed);
+        (void)snprintf(why, why_size, "cannot read journal records %" PRIu64 " to %" PRIu64, *last + 1,
+                       flushed);
         err = SG_CORRUPT;
     } else if (err != SG_OK) {
-        (void)snprintf(why, why_size, "the journal can't be read");
+        (void)snprintf(why, why_size, "cannot read the journal");
     }
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         const struct block *b = &f.blocks[i];

@@ -58,7 +58,7 @@ static enum sg_err put_again(void *impl, const struct journal_record *record)
     struct log_record change;
     r->count++;
     if (log_record_decode(record->data, &change) != SG_OK) {
-        (void)snprintf(r->why, r->why_size, "record %" PRIu64 " of the journal is none of a log",
+        (void)snprintf(r->why, r->why_size, "journal record %" PRIu64 " is not a valid log change",
                        record->number);
         return SG_CORRUPT;
     }
@@ -78,7 +78,7 @@ enum sg_err replay_into(struct kv *kv, struct kv_txn *txn, struct disk *disk, ui
         return SG_OK;
     }
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "how far the store has come can't be read");
+        (void)snprintf(why, why_size, "cannot read the store's journal position");
         return err;
     }
     if (disk->ops == NULL || disk->ops->size(disk->impl) == 0) {
@@ -96,7 +96,7 @@ enum sg_err replay_into(struct kv *kv, struct kv_txn *txn, struct disk *disk, ui
 enum sg_err replay(struct kv *kv, struct disk *disk, uint64_t *count, char *why, size_t why_size)
 {
     struct kv_txn *txn = NULL;
-    (void)snprintf(why, why_size, "the store can't be written");
+    (void)snprintf(why, why_size, "cannot write to the store");
     *count = 0;
     enum sg_err err = kv_begin(kv, true, &txn);
     if (err != SG_OK) {

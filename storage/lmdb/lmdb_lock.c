@@ -100,7 +100,7 @@ enum sg_err lmdb_lock_take(const char *dir, const char *name, bool exclusive, st
     lock->fd = -1;
     enum sg_err err = SG_BUSY;
     if (!list_add(lock)) {
-        (void)snprintf(why, why_size, "%s: this process has the store open already", dir);
+        (void)snprintf(why, why_size, "%s: this process already has the store open", dir);
         goto err_after_alloc;
     }
     if (exclusive) {

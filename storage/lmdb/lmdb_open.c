@@ -153,7 +153,8 @@ static enum sg_err open_tables(struct lmdb_store *s, bool read_only, const char 
         if (rc != MDB_NOTFOUND) {
             return explain_mdb(why, dir, rc);
         }
-        return used ? explain(why, dir, DATA_NAME, "a store of another program or format", SG_CORRUPT)
+        return used ? explain(why, dir, DATA_NAME,
+                              "the store belongs to another program or has a different format", SG_CORRUPT)
                     : explain(why, dir, DATA_NAME, "empty", SG_NOTFOUND);
     }
     rc = mdb_txn_commit(txn);
@@ -291,7 +292,7 @@ static bool flush_path(const char *path)
  * when it starts. */
 static enum sg_err is_whole_store(const char *dir, struct why why)
 {
-    static const char advice[] = "start its node once, which mends it";
+    static const char advice[] = "start its node once to repair the store";
     struct lmdb_pages pages;
     char suspect[PATH_MAX];
     char text[256];

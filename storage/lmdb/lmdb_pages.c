@@ -97,7 +97,7 @@ enum sg_err lmdb_pages_open(const char *dir, struct lmdb_pages *out, char *why, 
     int fd = n < (int)sizeof path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (fd < 0 || fstat(fd, &st) != 0) {
         int code = errno;
-        (void)snprintf(why, why_size, "%s: cannot be read", path);
+        (void)snprintf(why, why_size, "%s: cannot read the file", path);
         if (fd >= 0) {
             (void)close(fd);
         }
@@ -107,13 +107,13 @@ enum sg_err lmdb_pages_open(const char *dir, struct lmdb_pages *out, char *why, 
                                .page_size = (size_t)sysconf(_SC_PAGESIZE)};
     if (out->n < ENDS * out->page_size) {
         (void)close(fd);
-        (void)snprintf(why, why_size, "%s: nothing is in it", path);
+        (void)snprintf(why, why_size, "%s: the file is empty or truncated", path);
         return SG_NOTFOUND;
     }
     void *map = mmap(NULL, out->n, PROT_READ, MAP_PRIVATE, fd, 0);
     (void)close(fd);
     if (map == MAP_FAILED) {
-        (void)snprintf(why, why_size, "%s: cannot be mapped", path);
+        (void)snprintf(why, why_size, "%s: cannot map the file into memory", path);
         return SG_IO;
     }
     out->p = map;
@@ -142,16 +142,16 @@ static enum sg_err ends_agree(const struct lmdb_pages *f, char *why, size_t why_
         transactions[i] = u64(page + AT_TRANSACTION);
         if (u64(page) != i || u16(page + 10) != END || u32(page + HEAD_SIZE) != MAGIC ||
             u32(page + HEAD_SIZE + 4) != VERSION || u32(page + AT_FREE) != f->page_size) {
-            return explain(why, why_size, "not what LMDB writes there", i);
+            return explain(why, why_size, "it is not a valid LMDB meta page", i);
         }
         /* Else the commit before the last one would pass for the last. */
         if (transactions[i] != 0 && transactions[i] % ENDS != i) {
-            return explain(why, why_size, "the number of the last transaction is wrong", i);
+            return explain(why, why_size, "the last transaction ID is wrong", i);
         }
     }
     uint64_t greater = transactions[0] > transactions[1] ? transactions[0] : transactions[1];
     if (greater > transactions[0] + 1 || greater > transactions[1] + 1) {
-        return explain(why, why_size, "the last two transactions do not follow each other", 0);
+        return explain(why, why_size, "the last two transaction IDs are not consecutive", 0);
     }
     return SG_OK;
 }
@@ -188,7 +188,7 @@ static bool wrong(struct walk *w, const char *what, uint64_t page)
 static bool take(struct walk *w, uint64_t page, uint64_t count)
 {
     if (page < ENDS || page >= w->pages || count > w->pages - page) {
-        return wrong(w, "a pointer leads out of the store to it", page);
+        return wrong(w, "it is referenced but is outside the store", page);
     }
     for (uint64_t i = page; i < page + count; i++) {
         if (w->used[i] != 0) {
@@ -207,7 +207,7 @@ static bool take_written(struct walk *w, uint64_t page, uint64_t count)
         return false;
     }
     w->is_lost = (page + count) * w->f->page_size > w->f->n;
-    return !w->is_lost || wrong(w, "the file ends before it", page);
+    return !w->is_lost || wrong(w, "it is past the end of the file", page);
 }
 
 /* Keys of a page lie from low on and before high; without bytes: there is no bound. */
@@ -252,23 +252,23 @@ static bool page_fits(struct walk *w, uint64_t page, uint16_t flags)
     size_t upper = u16(p + 14);
     if (u64(p) != page || u16(p + 10) != flags || lower <= HEAD_SIZE || lower % 2 != 0 || lower > upper ||
         upper > w->f->page_size) {
-        return wrong(w, "its header makes no sense", page);
+        return wrong(w, "its header is invalid", page);
     }
     size_t filled = 0;
     for (size_t i = 0; i < (lower - HEAD_SIZE) / 2; i++) {
         size_t at = u16(p + HEAD_SIZE + 2 * i);
         size_t room = w->f->page_size - at;
         if (at < upper || at + NODE_SIZE > w->f->page_size) {
-            return wrong(w, "a pointer within it makes no sense", page);
+            return wrong(w, "it contains an invalid pointer", page);
         }
         const uint8_t *node = p + at;
         size_t value = flags == BRANCH ? 0 : (u16(node + 4) & VALUE_IS_LARGE) != 0 ? 8 : size_of(node);
         if (NODE_SIZE + key_of(node).n + value > room) {
-            return wrong(w, "a record leads out of it", page);
+            return wrong(w, "a record extends past its end", page);
         }
         filled += (NODE_SIZE + key_of(node).n + value + 1) & ~(size_t)1;
     }
-    return filled == w->f->page_size - upper || wrong(w, "its records do not fill it", page);
+    return filled == w->f->page_size - upper || wrong(w, "its record sizes do not add up", page);
 }
 
 static bool is_table(struct span name)
@@ -326,7 +326,7 @@ static bool value_get(struct walk *w, const uint8_t *node, struct span *out)
     uint64_t count = u32(head + 12);
     out->p = head + HEAD_SIZE;
     if (u64(head) != first || u16(head + 10) != LARGE || count < needed) {
-        return wrong(w, "it should hold a large value", first);
+        return wrong(w, "it is not the expected overflow page", first);
     }
     return take_written(w, first, count);
 }
@@ -337,7 +337,7 @@ static bool free_take(struct walk *w, uint64_t page, struct span key, struct spa
 {
     uint64_t count = list.n < 8 ? UINT64_MAX : u64(list.p);
     if (key.n != 8 || u64(key.p) == 0 || u64(key.p) > w->transaction || count > list.n / 8 - 1) {
-        return wrong(w, "its list of free pages makes no sense", page);
+        return wrong(w, "its list of free pages is invalid", page);
     }
     for (uint64_t i = 1; i <= count; i++) {
         if (i > 1 && u64(list.p + 8 * i) >= u64(list.p + 8 * (i - 1))) {
@@ -357,7 +357,7 @@ static bool record_take(struct walk *w, uint64_t page, const uint8_t *node)
     struct span value;
     uint16_t flags = u16(node + 4);
     if ((flags & ~VALUE_IS_LARGE) != (w->kind == TABLES ? VALUE_IS_TREE : 0)) {
-        return wrong(w, "a record is of no known kind", page);
+        return wrong(w, "a record has an unknown type", page);
     }
     if (!value_get(w, node, &value)) {
         return false;
@@ -368,7 +368,7 @@ static bool record_take(struct walk *w, uint64_t page, const uint8_t *node)
         return free_take(w, page, key_of(node), value);
     case TABLES:
         if (value.n != TREE_SIZE) {
-            return wrong(w, "a table's record makes no sense", page);
+            return wrong(w, "a table record is invalid", page);
         }
         return tree_walk(w, value.p, RECORDS);
     case RECORDS:
@@ -377,7 +377,7 @@ static bool record_take(struct walk *w, uint64_t page, const uint8_t *node)
          * pages as the size asks for, and copies what happens to lie behind the value. */
         return (key_of(node).n > 0 && key_of(node).n <= KEY_SIZE_MAX_BYTES &&
                 value.n <= RECORD_SIZE_MAX_BYTES + KV_CHECKSUM_SIZE) ||
-               wrong(w, "a record is larger than any that is written", page);
+               wrong(w, "a record exceeds the maximum size", page);
     }
 }
 
@@ -451,7 +451,7 @@ static bool page_walk(struct walk *w, uint64_t page, unsigned levels, struct bou
     const uint8_t *p = w->f->p + page * w->f->page_size;
     size_t count = (u16(p + 12) - HEAD_SIZE) / 2;
     if (count == 1 && w->kind != FREE_PAGES) { /* LMDB aborts. */
-        return wrong(w, "it has one branch only", page);
+        return wrong(w, "it is a branch page with only one child", page);
     }
     for (size_t i = 0; i < count; i++) {
         const uint8_t *node = node_at(p, i);
@@ -475,13 +475,13 @@ static bool tree_walk(struct walk *w, const uint8_t *tree, enum tree_kind kind)
     unsigned depth = u16(tree + 6);
     uint64_t root = u64(tree + 40);
     if (u16(tree + 4) != (kind == FREE_PAGES ? KEYS_ARE_NUMBERS : 0)) {
-        return wrong(w, "a tree begins there, of an unknown order", root);
+        return wrong(w, "its tree has an unknown key order", root);
     }
     if (root == NO_PAGE && depth == 0) {
-        return u64(tree + 32) == 0 || wrong(w, "a tree without pages should have records", root);
+        return u64(tree + 32) == 0 || wrong(w, "an empty tree has a nonzero record count", root);
     }
     if (depth == 0 || depth > CURSOR_STACK) {
-        return wrong(w, "a tree begins there, of an impossible depth", root);
+        return wrong(w, "its tree has an invalid depth", root);
     }
     w->kind = kind;
     w->records = 0;
@@ -490,7 +490,7 @@ static bool tree_walk(struct walk *w, const uint8_t *tree, enum tree_kind kind)
     }
     /* They vanish when a page that hides some is written anew. */
     if (w->records != u64(tree + 32)) {
-        return wrong(w, "a tree begins there, and records are missing", root);
+        return wrong(w, "its tree is missing records", root);
     }
     w->kind = above;
     w->records = records_above;
@@ -504,7 +504,7 @@ static bool nothing_is_left(struct walk *w)
         return true;
     }
     const uint8_t *left = memchr(w->used + ENDS, 0, w->pages - ENDS);
-    return wrong(w, "nothing leads to it", (uint64_t)(left - w->used));
+    return wrong(w, "no other page references it", (uint64_t)(left - w->used));
 }
 
 /* A damaged pointer may lead to a page that was freed before it was ever written: then nothing is missing. */
@@ -525,7 +525,7 @@ enum sg_err lmdb_pages_check(const struct lmdb_pages *f, char *why, size_t why_s
     const uint8_t *end = newer_end(f);
     struct walk w = {.f = f, .pages = u64(end + AT_LAST) + 1, .transaction = u64(end + AT_TRANSACTION)};
     if (w.pages < ENDS || w.pages > (STORE_MAP_SIZE_MAX_BYTES / f->page_size)) {
-        return explain(why, why_size, "the number of pages makes no sense", (uint64_t)(end != f->p));
+        return explain(why, why_size, "the page count is invalid", (uint64_t)(end != f->p));
     }
     w.used = mem_zalloc(w.pages, 1);
     if (!tree_walk(&w, end + AT_TABLES, TABLES) || !tree_walk(&w, end + AT_FREE, FREE_PAGES) ||

@@ -105,7 +105,8 @@ static void suspect_all(void)
         if (store != NULL) {
             size_t n = put_text(line, put_time(line, 0), " warn  store.suspected store=");
             n = put_text(line, n, store->name);
-            n = put_text(line, n, " why=\"the process ends by a signal: the next one looks at all pages\"");
+            n = put_text(line, n,
+                         " why=\"the process was killed by a signal; the next start checks all pages\"");
             line[n++] = '\n';
             ssize_t written = write(STDERR_FILENO, line, n);
             (void)written;
@@ -135,7 +136,7 @@ static void on_trap(int number)
         n = put_key(line, n, doing.key);
     }
     n = put_text(line, n, number == SIGBUS ? " signal=SIGBUS" : " signal=SIGSEGV");
-    n = put_text(line, n, " why=\"a page of the store leads out of it: the process ends\"");
+    n = put_text(line, n, " why=\"a store page points outside the store; exiting\"");
     line[n++] = '\n';
     ssize_t written = write(STDERR_FILENO, line, n);
     (void)written; /* There is nobody left to tell. */

@@ -204,7 +204,7 @@ enum sg_err remains_copy(const struct lmdb_pages *f, struct disk *journal, struc
     lmdb_pages_each(f, promise_found, &r);
     if (r.has_journal && (journal == NULL || journal->ops->size(journal->impl) == 0)) {
         (void)snprintf(why, why_size,
-                       "the journal is missing, and with it votes and entries that others rely on");
+                       "the journal is missing, along with votes and log entries that other nodes rely on");
         return SG_CORRUPT;
     }
     if (journal != NULL) {
@@ -215,11 +215,11 @@ enum sg_err remains_copy(const struct lmdb_pages *f, struct disk *journal, struc
         err = journal_read_all(journal, record_entry, &r);
     }
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "the journal can't be read");
+        (void)snprintf(why, why_size, "cannot read the journal");
         return err;
     }
     if (r.greater_term != 0) {
-        (void)snprintf(why, why_size, "the newest term and vote of group %" PRIu64 " can't be read",
+        (void)snprintf(why, why_size, "cannot read the latest term and vote of group %" PRIu64,
                        r.greater_group);
         return SG_CORRUPT;
     }
@@ -231,7 +231,7 @@ enum sg_err remains_copy(const struct lmdb_pages *f, struct disk *journal, struc
         r.err = log_hard_state_put(kv, txn, out->groups[i].id, out->groups[i].hard_state);
     }
     if (r.err != SG_OK) {
-        (void)snprintf(why, why_size, "the new store can't be written");
+        (void)snprintf(why, why_size, "cannot write to the new store");
     }
     return r.err;
 }

@@ -17,7 +17,7 @@ struct reader {
 static bool word(struct reader *r, const char *text)
 {
     if (r->out->words_count == COMMAND_WORDS_MAX) {
-        (void)snprintf(r->why, r->why_size, "too many words, from %s on", text);
+        (void)snprintf(r->why, r->why_size, "too many arguments, starting at %s", text);
         return false;
     }
     r->out->words[r->out->words_count++] = text;
@@ -45,7 +45,7 @@ static bool needs_value(struct reader *r, enum verb_option o)
 static bool option(struct reader *r, enum verb_option o, const char *value)
 {
     if (r->out->option[o] != NULL) {
-        (void)snprintf(r->why, r->why_size, "--%s is given twice", option_names[o].name);
+        (void)snprintf(r->why, r->why_size, "--%s is given more than once", option_names[o].name);
         return false;
     }
     if (option_names[o].value != NULL && value[0] == '\0') {
@@ -66,8 +66,8 @@ static bool unknown(struct reader *r, const char *hyphens, const char *name)
     }
     near = words_nearest(name, known, OPTIONS - 1);
     (void)snprintf(r->why, r->why_size, "unknown option %s%s%s%s%s", hyphens, name,
-                   near == NULL ? "" : ": did you mean --", near == NULL ? "" : near,
-                   near == NULL ? ": see 'shardgate help'" : "?");
+                   near == NULL ? "" : ". Did you mean --", near == NULL ? "" : near,
+                   near == NULL ? ". See 'shardgate help'" : "?");
     return false;
 }
 
@@ -156,7 +156,8 @@ static bool take_output(struct reader *r)
         return true;
     }
     if (text != NULL) {
-        (void)snprintf(r->why, r->why_size, "--output %s: known are text, wide, json, jsonl and csv", text);
+        (void)snprintf(r->why, r->why_size, "invalid --output %s: expected text, wide, json, jsonl or csv",
+                       text);
     }
     return text == NULL;
 }
@@ -166,7 +167,8 @@ static bool take_timeout(struct reader *r)
     const char *text = r->out->option[OPTION_TIMEOUT];
 
     if (text != NULL && !args_duration(text, &r->out->timeout_ms)) {
-        (void)snprintf(r->why, r->why_size, "--timeout %s: write it like 500ms, 10s or 2m", text);
+        (void)snprintf(r->why, r->why_size,
+                       "invalid --timeout %s: expected a duration such as 500ms, 10s or 2m", text);
         return false;
     }
     return true;

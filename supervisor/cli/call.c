@@ -34,9 +34,8 @@ enum sg_err cli_ask_in(struct cli *c, const struct request *r, struct arena *a, 
     }
     timed.timeout_ms = r->timeout_ms == 0 || r->timeout_ms > left_ms ? left_ms : r->timeout_ms;
     if (left_ms == 0) {
-        *out = (struct reply){
-            .err = SG_UNAVAILABLE,
-            .text = span_str("the time was over before it was asked: give more with --timeout")};
+        *out = (struct reply){.err = SG_UNAVAILABLE,
+                              .text = span_str("timed out before the request was sent. Increase --timeout")};
         return out->err;
     }
     interrupt_asked(&timed);
@@ -44,7 +43,7 @@ enum sg_err cli_ask_in(struct cli *c, const struct request *r, struct arena *a, 
     if ((err == SG_UNKNOWN || err == SG_TIMEOUT) && !cli_is_change(r)) {
         /* What only reads has no outcome that could be unknown. */
         *out = (struct reply){.err = SG_UNAVAILABLE,
-                              .text = span_str("no answer came in time (--timeout gives more)")};
+                              .text = span_str("timed out waiting for a response. Increase --timeout")};
     }
     return out->err;
 }
@@ -61,7 +60,7 @@ json_t *cli_document(const struct cli *c, const struct reply *r)
 
     if (!json_is_object(document)) {
         json_decref(document);
-        (void)cli_fail(c, CLI_FAILED, "the answer is no JSON document: is the node of another version?");
+        (void)cli_fail(c, CLI_FAILED, "the response is not valid JSON. The node may run a different version");
         return NULL;
     }
     return document;
@@ -105,7 +104,8 @@ static enum cli_exit read_all(const struct cli *c, int fd, const char *path, siz
             return cli_fail(c, CLI_FAILED, "%s: %s", path, strerror(errno));
         }
         if (out->n > size_max) {
-            return cli_fail(c, CLI_FAILED, "%s: more than %zu bytes: give it in parts", path, size_max);
+            return cli_fail(c, CLI_FAILED, "%s is larger than %zu bytes. Split it into smaller files", path,
+                            size_max);
         }
     }
 }

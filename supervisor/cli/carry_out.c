@@ -50,10 +50,10 @@ void cli_warn(const struct cli *c, const json_t *warnings)
 static const struct {
     const char *risk, *head;
 } groups[] = {
-    {"stops", "payments are refused or stay behind, or what was kept goes:"},
-    {"money", "where payments go, in whose name, or who looks at them first:"},
-    {"access", "who may do what:"},
-    {"times", "when things happen, and what else is set:"},
+    {"stops", "changes that reject or delay payments, or delete data:"},
+    {"money", "changes to payment routing, originators or review:"},
+    {"access", "changes to access:"},
+    {"times", "changes to schedules and other settings:"},
     {"adds", "new:"},
 };
 
@@ -114,7 +114,7 @@ static void warn_of_unnamed(const struct cli *c, const json_t *plan)
         table_cell(name, CELL_TEXT, &names);
     }
     if (count > 0) {
-        (void)cli_fail(c, CLI_DONE, "warning: not in the file, and left as it is: %.*s%s", (int)names.n,
+        (void)cli_fail(c, CLI_DONE, "warning: not in the file, so left unchanged: %.*s%s", (int)names.n,
                        (const char *)names.p, (size_t)count > json_array_size(first) ? " and more" : "");
     }
     bytes_release(&names);
@@ -249,11 +249,10 @@ static enum cli_exit wait_in_force(struct cli *c, const json_t *done, json_int_t
     if (left == 0) {
         return CLI_DONE;
     }
-    return cli_fail(
-        c, CLI_UNKNOWN,
-        "applied, and not yet in force on %zu of %zu shards, which will follow by themselves when "
-        "they have a leader: look with 'shardgate shards show %s'",
-        left, total, aba_text(shards[0], aba));
+    return cli_fail(c, CLI_UNKNOWN,
+                    "the change is applied, but is not yet in effect on %zu of %zu shards. Each shard picks "
+                    "it up when it has a leader. Check with 'shardgate shards show %s'",
+                    left, total, aba_text(shards[0], aba));
 }
 
 /* --- apply ---------------------------------------------------------------------------------- */
@@ -276,10 +275,10 @@ static void say_untried(const json_t *done)
         }
     }
     if (count > 0) {
-        bytes_printf(&out, "%s not tried yet: 'shardgate endpoints probe ",
-                     count == 1 ? "the endpoint is" : "the endpoints are");
+        bytes_printf(&out, "%s not been tested yet. Run 'shardgate endpoints probe ",
+                     count == 1 ? "the endpoint has" : "the endpoints have");
         table_clean(span_str(first), &out);
-        bytes_printf(&out, "' tells whether each node can use %s\n", count == 1 ? "it" : "this one");
+        bytes_printf(&out, "' to check that every node can use %s\n", count == 1 ? "it" : "this one");
         cli_write(span_bytes(&out));
         bytes_release(&out);
     }
@@ -290,7 +289,7 @@ static void say_done(const json_t *plan, const json_t *done)
     const json_t *planned = json_object_get(plan, "differences"); /* NULL: of a node of an earlier version. */
     if (!json_equal(json_object_get(plan, "changes"), json_object_get(done, "changes")) ||
         (planned != NULL && !json_equal(planned, json_object_get(done, "differences")))) {
-        (void)puts("somebody else changed the configuration at the same time; what was done is:");
+        (void)puts("someone else changed the configuration at the same time. These changes were applied:");
         cli_show_changes(done);
     }
     (void)puts("applied");

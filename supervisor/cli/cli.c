@@ -77,11 +77,10 @@ static enum cli_exit check_cluster(const struct cli *c)
         cli_addresses(c) != NULL) {
         return CLI_DONE;
     }
-    return cli_fail(
-        c, CLI_USAGE,
-        "which cluster? name its nodes with --connect ADDR[,ADDR...] or SHARDGATE_CONNECT, or write it "
-        "into the tool's configuration ('shardgate help init')%s",
-        c->verb->where == VERB_BOTH ? ", or a data directory with --data-dir" : "");
+    return cli_fail(c, CLI_USAGE,
+                    "no cluster is configured. Give node addresses with --connect ADDR[,ADDR...] or "
+                    "SHARDGATE_CONNECT, or use a client configuration (see 'shardgate help init')%s",
+                    c->verb->where == VERB_BOTH ? ". To read a data directory, use --data-dir" : "");
 }
 
 static enum cli_exit run(struct cli *c)
@@ -141,7 +140,7 @@ enum cli_exit cli_main(int argc, char **argv)
     interrupt_end();
     arena_release(&c.arena);
     if ((fflush(stdout) != 0 || ferror(stdout) != 0) && status == CLI_DONE) {
-        status = cli_fail(&c, CLI_FAILED, "the output could not be written: %s", strerror(errno));
+        status = cli_fail(&c, CLI_FAILED, "cannot write the output: %s", strerror(errno));
     }
     cli_errors_end(&c, status);
     return status;

@@ -212,5 +212,5 @@ enum cli_exit run_completion(struct cli *c)
             return CLI_DONE;
         }
     }
-    return cli_fail(c, CLI_USAGE, "known are bash and zsh");
+    return cli_fail(c, CLI_USAGE, "unknown shell: expected bash or zsh");
 }

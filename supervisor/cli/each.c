@@ -124,7 +124,7 @@ static void fail_together(const struct cli *c, const struct question *questions,
     }
     bytes_append(&names, "", 1);
     cause_text(&questions[first], text, sizeof text);
-    (void)cli_fail(c, CLI_FAILED, "%zu of %zu shards did not answer (%s%s): %s", n, count,
+    (void)cli_fail(c, CLI_FAILED, "%zu of %zu shards did not respond (%s%s): %s", n, count,
                    (const char *)names.p, n > SHARDS_NAMED ? ", ..." : "", text);
     bytes_release(&names);
 }

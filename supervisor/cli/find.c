@@ -93,22 +93,21 @@ static enum cli_exit search_end(struct cli *c, const struct search *s, size_t sh
     char text[512];
 
     if (s->found_count > 1) {
-        return cli_fail(c, CLI_USAGE, "%s is in shard %s and in %s: say which with --shard", value,
-                        aba_text(s->found[0], one), aba_text(s->found[1], two));
+        return cli_fail(c, CLI_USAGE, "%s exists in both shard %s and shard %s. Choose one with --shard",
+                        value, aba_text(s->found[0], one), aba_text(s->found[1], two));
     }
     /* It might have one of the same name: changing the other would be a guess. */
     if (s->failed.n != 0 && (s->found_count == 0 || c->verb->where == VERB_ONLINE)) {
-        return cli_fail_as(
-            c, s->failure.err,
-            "shard %s could not be asked for %s: %s; if you know the shard, say it with --shard",
-            aba_text(s->failed, one), value, span_cstr(s->failure.text, text, sizeof text));
+        return cli_fail_as(c, s->failure.err,
+                           "cannot search shard %s for %s: %s. If you know the shard, add --shard",
+                           aba_text(s->failed, one), value, span_cstr(s->failure.text, text, sizeof text));
     }
     if (s->found_count == 0 && is_nowhere != NULL) {
         *is_nowhere = true;
         return CLI_FAILED;
     }
     if (s->found_count == 0) {
-        return cli_fail_as(c, SG_NOTFOUND, "none of the %zu shards has %s", shards_count, value);
+        return cli_fail_as(c, SG_NOTFOUND, "no shard has %s (%zu searched)", value, shards_count);
     }
     *out = s->found[0];
     return CLI_DONE;
@@ -170,7 +169,8 @@ enum cli_exit cli_check_sees_all(const struct cli *c, const json_t *nodes_list)
 {
     if (json_is_false(json_object_get(nodes_list, "sees_all"))) {
         return cli_fail(c, CLI_REFUSED,
-                        "you may ask about some routing numbers only, and this is about the whole cluster");
+                        "not authorized: this command covers the whole cluster, and your access is limited "
+                        "to some routing numbers");
     }
     return CLI_DONE;
 }
@@ -194,8 +194,8 @@ enum cli_exit cli_no_node(const struct cli *c, const json_t *nodes, const char *
     }
     const char *near = words_nearest(name, known, count);
     return cli_fail_coded(
-        c, status, SG_NOTFOUND, "there is no node %.64s%s%s%s: 'shardgate nodes list' shows them", name,
-        near == NULL ? "" : " (did you mean ", near == NULL ? "" : near, near == NULL ? "" : "?)");
+        c, status, SG_NOTFOUND, "there is no node %.64s%s%s%s. List the nodes with 'shardgate nodes list'",
+        name, near == NULL ? "" : " (did you mean ", near == NULL ? "" : near, near == NULL ? "" : "?)");
 }
 
 enum cli_exit cli_node(struct cli *c, const char *name)

@@ -74,12 +74,12 @@ void grammar_explain(const char *const *words, size_t count, char *why, size_t w
         near = words_nearest(words[0], known, known_count);
     }
     if (near != NULL) {
-        (void)snprintf(why, why_size, "unknown verb '%s': did you mean '%s'?", typed, near);
+        (void)snprintf(why, why_size, "unknown command '%s'. Did you mean '%s'?", typed, near);
     } else if (seconds.n > 0) {
-        (void)snprintf(why, why_size, "'%s' is followed by one of: %.*s", words[0], (int)seconds.n,
+        (void)snprintf(why, why_size, "'%s' needs a subcommand: %.*s", words[0], (int)seconds.n,
                        (const char *)seconds.p);
     } else {
-        (void)snprintf(why, why_size, "unknown verb '%s': 'shardgate help' lists them", typed);
+        (void)snprintf(why, why_size, "unknown command '%s'. See 'shardgate help'", typed);
     }
     bytes_release(&seconds);
     mem_free((void *)known);
@@ -197,19 +197,23 @@ static enum cli_exit check_options(const struct cli *c)
             continue;
         }
         if (o == OPTION_DATA_DIR && c->verb->where == VERB_ONLINE) {
-            return cli_fail(c, CLI_USAGE, "needs a running node: it cannot be done on a data directory");
+            return cli_fail(c, CLI_USAGE,
+                            "this command needs a running node and does not work with --data-dir");
         }
-        return cli_fail(c, CLI_USAGE, "takes no --%s: see 'shardgate help %s'", option_names[o].name,
-                        c->name);
+        return cli_fail(c, CLI_USAGE, "this command has no option --%s. See 'shardgate help %s'",
+                        option_names[o].name, c->name);
     }
     if (c->verb->where == VERB_BOTH && given[OPTION_KEY_FILE] != NULL && given[OPTION_DATA_DIR] == NULL) {
-        return cli_fail(c, CLI_USAGE, "--key-file is for --data-dir: nodes have their keys");
+        return cli_fail(c, CLI_USAGE,
+                        "--key-file works only with --data-dir, because running nodes have their own keys");
     }
     if (given[OPTION_DATA_DIR] != NULL && given[OPTION_CONNECT] != NULL) {
-        return cli_fail(c, CLI_USAGE, "either --connect or --data-dir, not both");
+        return cli_fail(c, CLI_USAGE, "use either --connect or --data-dir, not both");
     }
     if (given[OPTION_NODE] != NULL && given[OPTION_DATA_DIR] != NULL) {
-        return cli_fail(c, CLI_USAGE, "--node: a data directory does not show which node leads");
+        return cli_fail(
+            c, CLI_USAGE,
+            "--node does not work with --data-dir, because a data directory does not record the leader");
     }
     return CLI_DONE;
 }
@@ -220,18 +224,19 @@ static enum cli_exit check_word_count(const struct cli *c, size_t least, size_t 
 
     (void)grammar_words(c->verb, words);
     if (c->args.words_count < least) {
-        return cli_fail(c, CLI_USAGE, "something is missing: usage: shardgate %s %s: see 'shardgate help %s'",
-                        c->name, words, c->name);
+        return cli_fail(c, CLI_USAGE,
+                        "missing required argument %s. Usage: shardgate %s %s. See 'shardgate help %s'",
+                        verb_word_arg(c->verb, c->args.words_count)->word, c->name, words, c->name);
     }
     if (c->args.words_count <= most) {
         return CLI_DONE;
     }
     if (most == 0 && verb_option_arg(c->verb->args, OPTION_FILE) != NULL) {
-        return cli_fail(c, CLI_USAGE, "a file is named with -f: shardgate %s -f %.200s", c->name,
+        return cli_fail(c, CLI_USAGE, "give the file with -f: shardgate %s -f %.200s", c->name,
                         c->args.words[0]);
     }
     return cli_fail(c, CLI_USAGE,
-                    "unexpected argument %.64s: usage: shardgate %s%s%s: see 'shardgate help %s'",
+                    "unexpected argument '%.64s'. Usage: shardgate %s%s%s. See 'shardgate help %s'",
                     c->args.words[most], c->name, most == 0 ? "" : " ", words, c->name);
 }
 
@@ -262,7 +267,7 @@ static const char *expected_of(struct cli *c, const struct verb_arg *arg, const 
     if ((arg->type == ARG_NUMBER || arg->type == ARG_VERSION) &&
         (!args_number(value, &n) || n < arg->min || n > max)) {
         return arg->max != 0 ? arena_printf(&c->arena, "a number from %" PRIu64 " to %" PRIu64, arg->min, max)
-                             : arena_printf(&c->arena, "a number from %" PRIu64 " up", arg->min);
+                             : arena_printf(&c->arena, "a number of at least %" PRIu64, arg->min);
     }
     if (arg->type == ARG_DURATION && !args_duration(value, &ms) &&
         !(arg->may_be_never && strcmp(value, "never") == 0)) {
@@ -285,7 +290,7 @@ static enum cli_exit check_value(struct cli *c, const struct verb_arg *arg, cons
     struct aba aba;
 
     if (expected != NULL) {
-        return cli_fail(c, CLI_USAGE, "invalid %s%s '%.64s': expected %s: see 'shardgate help %s'",
+        return cli_fail(c, CLI_USAGE, "invalid %s%s '%.64s': expected %s. See 'shardgate help %s'",
                         arg->word == NULL ? "--" : "",
                         arg->word == NULL ? option_names[arg->option].name : arg->word, value, expected,
                         c->name);
@@ -313,8 +318,8 @@ static enum cli_exit check_values(struct cli *c)
         if (value != NULL) {
             status = check_value(c, arg, value);
         } else if (arg->is_required) {
-            status = cli_fail(c, CLI_USAGE, "--%s %s is needed: %s", option_names[arg->option].name,
-                              verb_arg_placeholder(arg), arg->help);
+            status = cli_fail(c, CLI_USAGE, "missing required option --%s %s: %s",
+                              option_names[arg->option].name, verb_arg_placeholder(arg), arg->help);
         }
     }
     return status;
@@ -333,7 +338,7 @@ enum cli_exit grammar_check(struct cli *c)
     if (names_two_shards(c, most)) {
         return cli_fail(
             c, CLI_USAGE,
-            "two routing numbers are given, %s and %s. Give one, as the first word, and no --shard",
+            "two routing numbers were given, %s and %s. Give one as the first argument, and omit --shard",
             c->args.words[0], c->args.option[OPTION_SHARD]);
     }
     options_to_words(c, most);

@@ -110,7 +110,7 @@ void help_overview(struct bytes *out)
     static const char *const first_steps[] = {"status", "transfers submit", "transfers trace", "files list",
                                               "shards show"};
 
-    bytes_printf(out, "usage: shardgate VERB [options]\n\n");
+    bytes_printf(out, "usage: shardgate COMMAND [options]\n\n");
     for (enum verb_group group = 0; group < GROUP_OLD; group++) {
         const char *previous = NULL;
         bytes_printf(out, "%-20s", verb_group_title(group));
@@ -127,8 +127,8 @@ void help_overview(struct bytes *out)
     for (size_t i = 0; i < sizeof first_steps / sizeof first_steps[0]; i++) {
         bytes_printf(out, "  shardgate %s\n", verb_named(first_steps[i])->example);
     }
-    bytes_printf(out, "\n'shardgate help files' lists the verbs that begin with a word.\n"
-                      "'shardgate help files show' explains one verb. 'shardgate help --all' lists all.\n");
+    bytes_printf(out, "\n'shardgate help files' lists the commands that begin with 'files'.\n'shardgate help "
+                      "files show' explains one command. 'shardgate help --all' lists all.\n");
 }
 
 static void put_verb_line(const struct verb_spec *v, const char *name, struct bytes *out)
@@ -158,12 +158,12 @@ static void put_group(enum verb_group group, const char *family, struct bytes *o
 
 static void put_all(struct bytes *out)
 {
-    bytes_printf(out, "usage: shardgate VERB [options]\n");
+    bytes_printf(out, "usage: shardgate COMMAND [options]\n");
     for (enum verb_group group = 0; group < GROUP_HIDDEN; group++) {
         bytes_printf(out, "\n%s:\n", verb_group_title(group));
         put_group(group, NULL, out);
     }
-    bytes_printf(out, OFFLINE_NOTE "\noptions of every verb:\n");
+    bytes_printf(out, OFFLINE_NOTE "\nglobal options:\n");
     put_options(NULL, common_args, out);
     bytes_printf(out, "\nexit status:\n");
     for (size_t i = 0; i < CLI_EXITS; i++) {
@@ -180,7 +180,7 @@ static bool put_family(const char *family, struct bytes *out)
     if (out->n == 0) {
         return false;
     }
-    bytes_printf(out, "%s\n'shardgate help %s VERB' explains one of them.\n",
+    bytes_printf(out, "%s\n'shardgate help %s COMMAND' explains one of them.\n",
                  memchr(out->p, '*', out->n) != NULL ? OFFLINE_NOTE : "", family);
     return true;
 }

@@ -50,12 +50,11 @@ static _Noreturn void end_unknown(void)
     char done[PROGRESS_TEXT_SIZE];
     bool is_counted = progress_text(done);
     progress_end();
-    (void)cli_fail(
-        c, CLI_UNKNOWN,
-        "interrupted%s%s%s: it may have been done, or the cluster may still do it: it begins nothing "
-        "after %.1f s from now, when the time of this command is over: %s",
-        is_counted ? " when " : "", is_counted ? done : "", is_counted ? " had their answer" : "",
-        (double)cli_left_ms(c) / 1000, cli_look(c, look));
+    (void)cli_fail(c, CLI_UNKNOWN,
+                   "interrupted%s%s%s. The outcome is unknown: the change may have been made, or may still "
+                   "start in the next %.1f s. To be sure, %s",
+                   is_counted ? " when " : "", is_counted ? done : "", is_counted ? " had a response" : "",
+                   (double)cli_left_ms(c) / 1000, cli_look(c, look));
     (void)fflush(stdout);
     _exit(CLI_UNKNOWN);
 }

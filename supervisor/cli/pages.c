@@ -68,7 +68,7 @@ enum cli_exit pages_take(struct pages *p, const json_t *page)
 
     p->more = has_more(page, rows, asked(p));
     if (p->more && p->is_begun && next == p->next) {
-        return cli_fail(p->cli, CLI_FAILED, "the list does not go on behind %" PRIu64, next);
+        return cli_fail(p->cli, CLI_FAILED, "the node did not advance the list past %" PRIu64, next);
     }
     p->is_begun = true;
     p->next = next;
@@ -86,7 +86,7 @@ enum cli_exit pages_next(struct pages *p, json_t **out)
 
     if (status != CLI_DONE) {
         return p->is_begun
-                   ? cli_fail(p->cli, status, "the list is not complete: it ends before %" PRIu64, p->next)
+                   ? cli_fail(p->cli, status, "the list is incomplete. It ends before %" PRIu64, p->next)
                    : status;
     }
     status = pages_take(p, *out);
@@ -109,9 +109,9 @@ void pages_say_more(const struct pages *p)
     bool takes_from = verb_option_arg(p->cli->verb->args, OPTION_FROM) != NULL;
 
     if (p->more && takes_from) {
-        cli_note(p->cli, "there may be more: --from %" PRIu64, p->next);
+        cli_note(p->cli, "there may be more rows. Continue with --from %" PRIu64, p->next);
     } else if (p->more) {
-        cli_note(p->cli, "there may be more: --limit is %s", p->cli->args.option[OPTION_LIMIT]);
+        cli_note(p->cli, "there may be more rows than --limit %s", p->cli->args.option[OPTION_LIMIT]);
     }
 }
 

@@ -303,20 +303,22 @@ static bool try_node(struct effort *e, struct client_node *n)
     struct span data = SPAN_NONE;
     enum sg_err err = exchange(e, n, attempt_ms(e), &data);
     if (err == SG_OK && reply_decode(data, e->arena, e->reply) != SG_OK) {
-        (void)snprintf(text, sizeof(text),
-                       "%s: the answer is malformed; is it a Shardgate node of this version?", n->address);
+        (void)snprintf(
+            text, sizeof(text),
+            "%s: the response is malformed. Check that this is a Shardgate node of a compatible version",
+            n->address);
         say(e, SG_UNKNOWN, text);
         err = SG_UNKNOWN;
     } else if (err == SG_TOOBIG) {
-        say(e, SG_TOOBIG, "the request is over the size limit; split it");
+        say(e, SG_TOOBIG, "the request exceeds the size limit. Split it");
         node_give(e->client, n, false);
         return true;
     } else if (err == SG_UNAVAILABLE) {
         (void)snprintf(text, sizeof(text), "%s: not connected", n->address);
         say(e, SG_UNAVAILABLE, text);
     } else if (err != SG_OK) {
-        (void)snprintf(text, sizeof(text), "%s: %s before the answer came; it may or may not have been done",
-                       n->address, err == SG_TIMEOUT ? "the time was over" : "the connection broke");
+        (void)snprintf(text, sizeof(text), "%s: %s before the response arrived, so the outcome is unknown",
+                       n->address, err == SG_TIMEOUT ? "the request timed out" : "the connection was lost");
         say(e, SG_UNKNOWN, text);
     }
     node_give(e->client, n, err != SG_OK || e->reply->err == SG_STOPPED);
@@ -342,7 +344,7 @@ static void pause_before_next_round(struct effort *e)
 static void explain_no_node(struct effort *e)
 {
     char text[TEXT_SIZE];
-    size_t n = (size_t)snprintf(text, sizeof(text), "no node could be reached");
+    size_t n = (size_t)snprintf(text, sizeof(text), "cannot reach any node");
     for (size_t i = 0; i < e->client->nodes_count && n + 1 < sizeof(text); i++) {
         char why[TEXT_SIZE];
         connection_explain(e->client->nodes[i].connection, why, sizeof(why));
@@ -364,7 +366,7 @@ static void say_also(struct effort *e, enum sg_err err, const char *text)
 static void say_doubt(struct effort *e)
 {
     if (e->may_be_done && e->reply->err != SG_UNKNOWN && !FAULT_BUG("doubt-forgotten")) {
-        say_also(e, SG_UNKNOWN, "an earlier try got no answer: it may or may not have been done");
+        say_also(e, SG_UNKNOWN, "an earlier attempt got no response, so the outcome is unknown");
     }
 }
 
@@ -418,7 +420,7 @@ static enum sg_err node_add(struct client *c, struct span text, const struct cli
                             size_t why_size)
 {
     if (c->nodes_count == CLIENT_ADDRESSES_MAX || text.n + strlen("tcp://") > ADDRESS_SIZE_MAX) {
-        (void)snprintf(why, why_size, "too many addresses (at most %d), or one is too long",
+        (void)snprintf(why, why_size, "there are too many addresses (at most %d), or one is too long",
                        CLIENT_ADDRESSES_MAX);
         return SG_INVALID;
     }
@@ -470,7 +472,7 @@ enum sg_err client_new(const char *addresses, const struct client_access *access
 {
     struct client *c = client_make();
     enum sg_err err = SG_INVALID;
-    (void)snprintf(why, why_size, "no address of a node is given");
+    (void)snprintf(why, why_size, "no node address was given");
     for (const char *at = addresses; *at != '\0';) {
         size_t n = strcspn(at, ", ");
         if (n > 0) {

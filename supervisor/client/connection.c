@@ -245,7 +245,7 @@ static void on_login(struct connection *c, struct span reply)
 {
     struct arena a = ARENA_INIT;
     struct reply r;
-    char why[256] = "its answer to the token can't be read";
+    char why[256] = "cannot read the node's response to the token";
     enum sg_err err = reply_decode(reply, &a, &r) == SG_OK ? r.err : SG_INVALID;
 
     c->is_logging_in = false;
@@ -274,9 +274,9 @@ static void on_down(struct stream *s, const char *why)
     }
     (void)snprintf(c->why, sizeof c->why, "%s%s", why,
                    !stream_is_foreign(s) ? ""
-                   : c->tls != NULL
-                       ? ": it needs no certificates, or its node file lacks the key tls"
-                       : ": show it a certificate ('--cluster NAME', which 'shardgate init' writes)");
+                   : c->tls != NULL      ? ". Connect without certificates, or add tls to the node file"
+                                         : ". Connect with a certificate: use '--cluster NAME' with the "
+                                      "configuration from 'shardgate init'");
     c->is_foreign = stream_is_foreign(s);
     was_up = was_up || c->is_foreign; /* Nobody need wait for it. */
     unlock(c);
@@ -295,7 +295,7 @@ static void on_message(struct stream *s, struct span message)
 {
     struct connection *c = stream_owner(s);
     if (message.n < sizeof(uint32_t)) {
-        stream_close(s, "an answer to nothing that was asked");
+        stream_close(s, "the node sent an unexpected response");
         return;
     }
     if (c->is_logging_in) {
@@ -377,7 +377,7 @@ bool connection_is_hopeless(struct connection *c)
 void connection_explain(struct connection *c, char *why, size_t why_size)
 {
     lock(c);
-    (void)snprintf(why, why_size, "%s: %s", c->address, c->why[0] != '\0' ? c->why : "it does not answer");
+    (void)snprintf(why, why_size, "%s: %s", c->address, c->why[0] != '\0' ? c->why : "no response");
     unlock(c);
 }
 

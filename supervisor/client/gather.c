@@ -219,7 +219,7 @@ static void ask(const struct gather *g, const struct gather_batch *b, struct tra
     if (err == SG_OK && reply->results_count != b->count) {
         reply->err = SG_UNKNOWN;
         reply->text =
-            span_str("the node answered for another number of transfers; submit again with the same ids");
+            span_str("the node returned the wrong number of results. Submit again with the same IDs");
     }
 }
 

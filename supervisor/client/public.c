@@ -102,7 +102,7 @@ int shardgate_client_new_tls(const char *addresses, const struct shardgate_tls *
     if (tls != NULL && !is_complete(tls)) {
         return public_fail(
             error, SG_INVALID,
-            "struct_size, ca, and certificate and key or token_file of shardgate_tls must be set");
+            "shardgate_tls needs struct_size, ca, and either certificate and key or token_file");
     }
     if (tls != NULL) {
         const struct tls_files files = {.cert = tls->certificate, .key = tls->key, .ca = tls->ca};
@@ -192,15 +192,15 @@ static const char *convert_parsed(const struct shardgate_transfer *from, struct 
     to->effective_date = DAY_NONE;
     if (is_unknown(from->sec, to->sec, may_miss) || is_unknown(from->side, to->side, may_miss) ||
         is_unknown(from->account_type, to->account_type, may_miss)) {
-        return "sec, side or account_type is missing or none of the known words";
+        return "sec, side or account_type is missing or invalid";
     }
     if (from->effective_date != NULL &&
         day_parse(span_str(from->effective_date), &to->effective_date) != SG_OK) {
-        return "effective_date is no date of the form YYYY-MM-DD";
+        return "effective_date must be a date in the form YYYY-MM-DD";
     }
     if (from->payment_type != NULL && strcmp(from->payment_type, "R") != 0 &&
         strcmp(from->payment_type, "S") != 0) {
-        return "payment_type is neither R nor S";
+        return "payment_type must be R or S";
     }
     to->payment_type = from->payment_type == NULL ? '\0' : from->payment_type[0];
     if (from->amount_cents < 0) {
@@ -237,7 +237,7 @@ static const char *convert(const struct shardgate_transfer *from, struct arena *
     *to = (struct transfer){.addenda = NULL};
     convert_plain(from, to);
     if (from->addenda_count > TRANSFER_ADDENDA_MAX) {
-        return "more addenda than a transfer can have";
+        return "the payment has too many addenda";
     }
     to->addenda = arena_array(a, from->addenda_count, sizeof(*to->addenda));
     for (size_t i = 0; i < from->addenda_count; i++) {
@@ -301,14 +301,13 @@ int shardgate_client_submit(struct shardgate_client *c, const struct shardgate_t
     size_t result_size = has_sizes && results->struct_size != 0 ? results->struct_size : sizeof(*results);
     if (transfer_size < TRANSFER_SIZE_MIN || result_size < RESULT_SIZE_MIN) {
         return public_fail(error, SG_INVALID,
-                           "struct_size of the first transfer or result is too small: initialize them with "
+                           "struct_size of the first transfer or result is too small. Initialize them with "
                            "SHARDGATE_TRANSFER_INIT and SHARDGATE_RESULT_INIT");
     }
     if (!is_known(transfers, transfer_size, count)) {
-        return public_fail(
-            error, SG_INVALID,
-            "a transfer says what this version of the library does not know: use the library of the "
-            "header that the program was compiled with");
+        return public_fail(error, SG_INVALID,
+                           "a transfer sets a field that this library version does not support. Link the "
+                           "library that matches the header you compiled with");
     }
     char *places = (char *)results;
     struct arena a = ARENA_INIT;

@@ -25,8 +25,8 @@ enum sg_err token_file_read(const char *path, char out[TOKEN_TEXT_SIZE], char *w
     if ((st.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
         (void)close(fd);
         (void)snprintf(why, why_size,
-                       "token %s: others may read it: 'chmod 600' it, and if they may have, "
-                       "revoke it and make another",
+                       "token file %s is accessible to other users. Run 'chmod 600' on it, and replace the "
+                       "token if it may have been read",
                        path);
         return SG_REFUSED;
     }
@@ -35,7 +35,8 @@ enum sg_err token_file_read(const char *path, char out[TOKEN_TEXT_SIZE], char *w
     text[n == TOKEN_TEXT_SIZE && text[n - 1] == '\n' ? (size_t)n - 1 : n > 0 ? (size_t)n : 0] = '\0';
     if (!token_read(span_str(text), &token)) {
         (void)snprintf(why, why_size,
-                       "token %s: there is no token in it: 'shardgate tokens create' writes one", path);
+                       "token file %s does not contain a token. Create one with 'shardgate tokens create'",
+                       path);
         explicit_bzero(text, sizeof text);
         return SG_INVALID;
     }

@@ -360,8 +360,8 @@ static void tell_unused_lanes(const struct daemon *d)
     for (size_t i = d->lanes_count; i < LANES_MAX; i++) {
         (void)snprintf(path, sizeof path, "%s/lane-%zu", d->config->data_dir, i);
         if (access(path, F_OK) == 0) {
-            LOG(LANE_UNUSED, &scope, "dir=%s remedy=\"remove it: it is left of a start with more lanes\"",
-                LOG_TEXT(path));
+            LOG(LANE_UNUSED, &scope,
+                "dir=%s remedy=\"remove it: it is left over from a run with more lanes\"", LOG_TEXT(path));
         }
     }
 }
@@ -498,7 +498,7 @@ static bool daemon_open(struct daemon *d)
     }
     if (!allowed_init(&d->allowed, d->config->allowed_dirs, d->config->allowed_dirs_count,
                       d->config->data_dir)) {
-        return failed(d, "allowed_dirs", "the working directory cannot be told, or a path is too long");
+        return failed(d, "allowed_dirs", "cannot determine the working directory, or a path is too long");
     }
     d->allowed.is_legacy = d->config->is_legacy;
     machine_look_at_safety(d->config, &d->warnings);

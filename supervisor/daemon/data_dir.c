@@ -38,7 +38,7 @@ bool data_dir_is_private(const char *dir, const char *node, char *why, size_t wh
         return explain(dir, why, why_size);
     }
     if ((st.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
-        (void)snprintf(why, why_size, "others than its owner may write into it: 'chmod 700' it");
+        (void)snprintf(why, why_size, "other users can write to it. Run 'chmod 700' on it");
         return false;
     }
     if ((st.st_mode & (S_IRWXG | S_IRWXO)) != 0) {

@@ -75,13 +75,13 @@ static enum sg_err ask(const struct node_config *c, uint8_t secret[KEY_SIZE], ch
     bool is_key = is_said && status == 0 && key_text_parse(span_of(answer, n), secret);
     keyring_wipe(answer, sizeof answer);
     if (!is_key) {
-        (void)snprintf(why, why_size, "key_command: %s %s: it must print 32 bytes in base64 and end with 0",
-                       c->key_command[0],
-                       !is_said || (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM)
-                           ? "did not end in time, or did not start"
-                       : WIFEXITED(status) && WEXITSTATUS(status) == 127 ? "can't be run"
-                       : status != 0                                     ? "failed"
-                                                                         : "printed no key");
+        (void)snprintf(
+            why, why_size, "key_command: %s %s. It must print 32 bytes in base64 and exit with status 0",
+            c->key_command[0],
+            !is_said || (WIFSIGNALED(status) && WTERMSIG(status) == SIGALRM) ? "timed out or did not start"
+            : WIFEXITED(status) && WEXITSTATUS(status) == 127                ? "cannot be run"
+            : status != 0                                                    ? "failed"
+                                                                             : "printed no key");
         return SG_INVALID;
     }
     return SG_OK;
@@ -98,7 +98,7 @@ enum sg_err key_source_read(const struct node_config *c, const char *secrets_dir
         return SG_NOTFOUND;
     }
     if (strchr(c->key_file, '/') == NULL && secrets_dir[0] == '\0') {
-        (void)snprintf(why, why_size, "key_file: %s is looked for in secrets_dir, which is not set",
+        (void)snprintf(why, why_size, "key_file: %s is relative to secrets_dir, which is not set",
                        c->key_file);
         return SG_INVALID;
     }

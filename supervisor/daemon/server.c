@@ -284,7 +284,7 @@ static bool log_in(struct server_client *c, struct span head, struct span data)
                     r.kind == REQUEST_LOGIN;
 
     if (is_login && !token_read(request_arg(&r, "token"), &token)) {
-        answer(c, head, SG_REFUSED, "what was shown is no token: 'shardgate tokens create' makes one");
+        answer(c, head, SG_REFUSED, "the token is malformed. Create one with 'shardgate tokens create'");
     } else if (is_login) {
         err = c->server->options.login(c->server->options.impl, token_caller(&token, who), why, sizeof why);
         if (err == SG_OK) {
@@ -319,7 +319,7 @@ static void on_message(struct stream *stream, struct span message)
     size_t head = head_size(message);
     bool is_first = !c->has_asked;
     if (head == 0 || message.n - head > REQUEST_SIZE_MAX_BYTES) {
-        stream_close(stream, "a request without an id, or over the limit");
+        stream_close(stream, "a request has no ID or exceeds the size limit");
         return;
     }
     struct span request = span_of(message.p + head, message.n - head);
@@ -332,7 +332,7 @@ static void on_message(struct stream *stream, struct span message)
     }
     if (stream_is_strange(stream)) {
         answer(c, span_of(message.p, head), SG_REFUSED,
-               "who asks must show a certificate, or a token with the first request");
+               "authentication is required. Present a certificate, or send a token with the first request");
         return;
     }
     if (put_off(c, span_of(message.p, head))) {
@@ -453,19 +453,17 @@ static void encode_busy(struct server *s)
 {
     const struct reply busy = {
         .err = SG_BUSY,
-        .text = span_str("this node has as many requests as it can hold; repeat shortly or ask another node"),
+        .text = span_str("this node has too many requests in progress. Retry shortly, or use another node"),
     };
     const struct reply crowded = {
         .err = SG_BUSY,
-        .text = span_str("this node has as many connections of clients as it can hold: close some, or ask "
-                         "another node"),
+        .text = span_str("this node has too many client connections. Close some, or use another node"),
     };
     /* It was carried out, but its answer is lost: as when a connection breaks. */
     const struct reply untaken = {
         .err = SG_UNKNOWN,
-        .text =
-            span_str("this connection has too many answers waiting to hold another one, so that this one is "
-                     "lost: take them, and ask less at once"),
+        .text = span_str("the response was dropped because this connection has too many unread responses. "
+                         "Read them, and send fewer requests at once"),
     };
     reply_encode(&untaken, &s->untaken_reply);
     reply_encode(&busy, &s->busy_reply);

@@ -58,7 +58,7 @@ static enum sg_err groups_write(struct kv *kv, struct kv_txn *txn, const struct 
 {
     char text[WHY_SIZE + 64];
     enum sg_err err = SG_OK;
-    (void)snprintf(text, sizeof text, "the store was damaged and made anew: %s", damage);
+    (void)snprintf(text, sizeof text, "the store was damaged and was recreated: %s", damage);
     for (size_t i = 0; err == SG_OK && i < r->count; i++) {
         const struct group_known known = {.last_index = r->groups[i].last};
         err = group_salvage(kv, txn, r->groups[i].id, &known, text);
@@ -77,8 +77,8 @@ static enum sg_err names_check(struct kv *kv, struct kv_txn *txn, const struct r
     err = err == SG_OK && has_catalog ? meta_get(kv, txn, META_MEMBERS, &value) : err;
     if (err == SG_NOTFOUND) {
         (void)snprintf(why, why_size,
-                       "the store is damaged, and the identity of the directory can't be read from it: take "
-                       "this node for one that lost its disk");
+                       "the store is damaged, and the data directory's identity cannot be read. Treat this "
+                       "node as one that lost its disk");
         return SG_CORRUPT;
     }
     return err;
@@ -91,13 +91,13 @@ static enum sg_err fill(const struct lmdb_pages *old, struct disk *journal, stru
     struct kv_txn *txn;
     enum sg_err err = kv_begin(kv, true, &txn);
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "the new store can't be written");
+        (void)snprintf(why, why_size, "cannot write to the new store");
         return err;
     }
     err = remains_copy(old, journal, kv, txn, &remains, why, why_size);
     err = err == SG_OK ? names_check(kv, txn, &remains, why, why_size) : err;
     if (err == SG_OK) {
-        (void)snprintf(why, why_size, "the new store can't be written");
+        (void)snprintf(why, why_size, "cannot write to the new store");
         err = groups_write(kv, txn, &remains, damage);
     }
     *groups_count = remains.count;
@@ -190,8 +190,7 @@ static enum sg_err mend(const struct lmdb_options *options, const struct names *
                      : lmdb_pages_check_ends(&pages, damage, sizeof damage);
     if (err == SG_OK && is_suspect && access(names->distrusted, F_OK) == 0) {
         /* The others have all that it had (supervisor/node/lane/lane.c). */
-        (void)snprintf(damage, sizeof damage,
-                       "LMDB met damage in it although all its pages had been found whole");
+        (void)snprintf(damage, sizeof damage, "LMDB reported damage although all pages passed the check");
         err = SG_CORRUPT;
     }
     if (err == SG_UNKNOWN) { /* Opened as it is, what is missing reads as damage. */

@@ -24,8 +24,7 @@ struct trial {
 
 static const char *answer_name(int answer)
 {
-    static const char *const names[] = {
-        "nothing that is known", "DONE", "ABSENT", "EXISTS", "FAILED", "DOUBT"};
+    static const char *const names[] = {"an unknown result", "DONE", "ABSENT", "EXISTS", "FAILED", "DOUBT"};
     return answer >= SHARDGATE_BANK_DONE && answer <= SHARDGATE_BANK_DOUBT ? names[answer] : names[0];
 }
 
@@ -33,8 +32,8 @@ static const char *answer_name(int answer)
 static bool expect(struct trial *t, const char *what, int answer, int wanted, const char *why)
 {
     if (answer != wanted && t->what[0] == '\0') {
-        (void)snprintf(t->what, sizeof t->what, "%s: %s is answered, and not %s%s%.200s", what,
-                       answer_name(answer), answer_name(wanted), why[0] != '\0' ? ": " : "", why);
+        (void)snprintf(t->what, sizeof t->what, "%s: got %s, expected %s%s%.200s", what, answer_name(answer),
+                       answer_name(wanted), why[0] != '\0' ? ": " : "", why);
     }
     return answer == wanted;
 }
@@ -64,7 +63,7 @@ static bool look(struct trial *t, const char *what, struct shardgate_file file, 
         return false;
     }
     if (wanted == SHARDGATE_BANK_DONE && found != size) {
-        (void)snprintf(t->what, sizeof t->what, "%s: it has %llu bytes, and not %llu", what,
+        (void)snprintf(t->what, sizeof t->what, "%s: the size is %llu, expected %llu", what,
                        (unsigned long long)found, (unsigned long long)size);
         return false;
     }
@@ -95,26 +94,25 @@ static bool try_life(struct trial *t)
     const struct shardgate_file staged = {t->staging, name};
     const struct shardgate_file second = {t->staging, other};
     const struct shardgate_file delivered = {t->drop, name};
-    return look(t, "look at a name that never was", staged, SHARDGATE_BANK_ABSENT, 0) &&
-           remove_it(t, "remove a name that never was", staged, SHARDGATE_BANK_ABSENT) &&
-           rename_it(t, "rename a name that never was", staged, delivered, SHARDGATE_BANK_ABSENT) &&
+    return look(t, "look up a nonexistent name", staged, SHARDGATE_BANK_ABSENT, 0) &&
+           remove_it(t, "remove a nonexistent name", staged, SHARDGATE_BANK_ABSENT) &&
+           rename_it(t, "rename a nonexistent name", staged, delivered, SHARDGATE_BANK_ABSENT) &&
            create(t, "create a file", staged, LARGE_BYTES, SHARDGATE_BANK_DONE) &&
-           look(t, "look at a created file", staged, SHARDGATE_BANK_DONE, LARGE_BYTES) &&
-           create(t, "promise 1: create a name that is there", staged, 5, SHARDGATE_BANK_EXISTS) &&
-           look(t, "promise 1: look at a file after somebody tried to create it again", staged,
-                SHARDGATE_BANK_DONE, LARGE_BYTES) &&
-           rename_it(t, "rename into drop_dir", staged, delivered, SHARDGATE_BANK_DONE) &&
-           look(t, "promise 2: look at the old name", staged, SHARDGATE_BANK_ABSENT, 0) &&
-           look(t, "promise 2: look at the new name", delivered, SHARDGATE_BANK_DONE, LARGE_BYTES) &&
-           create(t, "create an empty file", second, 0, SHARDGATE_BANK_DONE) &&
-           rename_it(t, "promise 2: rename to a name that is there", second, delivered,
-                     SHARDGATE_BANK_EXISTS) &&
-           look(t, "promise 2: look at the file that was not to be replaced", delivered, SHARDGATE_BANK_DONE,
+           look(t, "look up a new file", staged, SHARDGATE_BANK_DONE, LARGE_BYTES) &&
+           create(t, "promise 1: create an existing name", staged, 5, SHARDGATE_BANK_EXISTS) &&
+           look(t, "promise 1: look up a file after a second create", staged, SHARDGATE_BANK_DONE,
                 LARGE_BYTES) &&
-           look(t, "promise 2: look at the file that could not be renamed", second, SHARDGATE_BANK_DONE, 0) &&
+           rename_it(t, "rename into drop_dir", staged, delivered, SHARDGATE_BANK_DONE) &&
+           look(t, "promise 2: look up the old name", staged, SHARDGATE_BANK_ABSENT, 0) &&
+           look(t, "promise 2: look up the new name", delivered, SHARDGATE_BANK_DONE, LARGE_BYTES) &&
+           create(t, "create an empty file", second, 0, SHARDGATE_BANK_DONE) &&
+           rename_it(t, "promise 2: rename to an existing name", second, delivered, SHARDGATE_BANK_EXISTS) &&
+           look(t, "promise 2: look up the file that must not be replaced", delivered, SHARDGATE_BANK_DONE,
+                LARGE_BYTES) &&
+           look(t, "promise 2: look up the file that could not be renamed", second, SHARDGATE_BANK_DONE, 0) &&
            remove_it(t, "remove a file", second, SHARDGATE_BANK_DONE) &&
            remove_it(t, "remove a delivered file", delivered, SHARDGATE_BANK_DONE) &&
-           look(t, "look at a removed file", delivered, SHARDGATE_BANK_ABSENT, 0);
+           look(t, "look up a removed file", delivered, SHARDGATE_BANK_ABSENT, 0);
 }
 
 struct search {
@@ -145,7 +143,7 @@ static bool try_reading(struct trial *t)
         int answer = t->e->list(t->e->impl, t->staging, on_name, &search, why);
         (void)expect(t, "list staging_dir", answer, SHARDGATE_BANK_DONE, why);
         if (t->what[0] == '\0' && search.found_count != 1) {
-            (void)snprintf(t->what, sizeof t->what, "list: a file that is there is named %u times",
+            (void)snprintf(t->what, sizeof t->what, "list: an existing file is listed %u times",
                            search.found_count);
         }
     }
@@ -153,7 +151,8 @@ static bool try_reading(struct trial *t)
         int answer = t->e->read(t->e->impl, &file, 2, room, sizeof room, &got, why);
         (void)expect(t, "read a file", answer, SHARDGATE_BANK_DONE, why);
         if (t->what[0] == '\0' && (got != 3 || memcmp(room, "xxx", 3) != 0)) {
-            (void)snprintf(t->what, sizeof t->what, "read: behind byte 2 of \"xxxxx\" %zu bytes are read",
+            (void)snprintf(t->what, sizeof t->what,
+                           "read: expected \"xxx\" at offset 2 of \"xxxxx\", got other data of length %zu",
                            got);
         }
     }
@@ -196,7 +195,7 @@ static bool judge(struct trial *t, const char *what, const struct racer *racers)
         }
     }
     if (winner == NULL) {
-        (void)snprintf(t->what, sizeof t->what, "%s: the name was free, and nobody got it", what);
+        (void)snprintf(t->what, sizeof t->what, "%s: the name was free, but every caller failed", what);
         return false;
     }
     return look(t, what, winner->to, SHARDGATE_BANK_DONE, winner->size);
@@ -207,8 +206,8 @@ static bool try_race(struct trial *t, bool renames)
     struct racer racers[RACERS];
     pthread_barrier_t start;
     char name[NAME_ROOM];
-    const char *what = renames ? "promise 2: several rename to one name at once"
-                               : "promise 1: several create one name at once";
+    const char *what =
+        renames ? "promise 2: concurrent renames to one name" : "promise 1: concurrent creates of one name";
     name_it(t, 4, name);
     const struct shardgate_file wanted = {renames ? t->drop : t->staging, name};
     CHECK(pthread_barrier_init(&start, NULL, RACERS) == 0);
@@ -231,9 +230,9 @@ static bool try_race(struct trial *t, bool renames)
     for (unsigned i = 0; renames && i < RACERS; i++) {
         int left = racers[i].answer == SHARDGATE_BANK_DONE ? SHARDGATE_BANK_ABSENT : SHARDGATE_BANK_DONE;
         is_good =
-            remove_it(t, "promise 2: remove what others could not rename", racers[i].from, left) && is_good;
+            remove_it(t, "promise 2: remove the files that lost the rename", racers[i].from, left) && is_good;
     }
-    return remove_it(t, "remove the file that was wanted", wanted, SHARDGATE_BANK_DONE) && is_good;
+    return remove_it(t, "remove the contested file", wanted, SHARDGATE_BANK_DONE) && is_good;
 }
 
 /* --- All of it ---------------------------------------------------------------------------------------- */
@@ -260,7 +259,7 @@ int shardgate_endpoint_check(const struct shardgate_endpoint *endpoint, const ch
     if (endpoint->struct_size < sizeof *endpoint || endpoint->create == NULL || endpoint->look == NULL ||
         endpoint->rename == NULL || endpoint->remove == NULL) {
         return public_fail(error, SG_INVALID,
-                           "the endpoint lacks its struct_size, create, look, rename or remove");
+                           "the endpoint is missing struct_size, create, look, rename or remove");
     }
     CHECK(getrandom(&token, sizeof token, 0) == (ssize_t)sizeof token);
     (void)snprintf(t.token, sizeof t.token, "%016llx", (unsigned long long)token);

@@ -234,23 +234,23 @@ static void *node_main(void *arg)
 static const char *options_wrong(const struct shardgate_node_options *o)
 {
     if (o->struct_size < OPTIONS_SIZE_MIN) {
-        return "struct_size of the options is not set: begin with SHARDGATE_NODE_OPTIONS_INIT";
+        return "struct_size of the options is not set. Initialize them with SHARDGATE_NODE_OPTIONS_INIT";
     }
     for (size_t i = sizeof *o; i < o->struct_size; i++) {
         if (((const char *)o)[i] != 0) {
-            return "the options say what this version of the library does not know: use the library of the "
-                   "header that the program was compiled with";
+            return "the options set a field that this library version does not support. Link the library "
+                   "that matches the header you compiled with";
         }
     }
     if ((o->config_file == NULL) == (o->config_text == NULL)) {
-        return "one of config_file and config_text must be set";
+        return "exactly one of config_file and config_text must be set";
     }
     for (size_t i = 0; i < o->endpoints_count; i++) {
         const struct shardgate_endpoint *e =
             (const void *)((const char *)o->endpoints + i * o->endpoints->struct_size);
         if (o->endpoints->struct_size < ENDPOINT_SIZE_MIN || e->name == NULL || e->create == NULL ||
             e->look == NULL || e->rename == NULL || e->remove == NULL) {
-            return "an endpoint lacks its struct_size, name, create, look, rename or remove";
+            return "an endpoint is missing struct_size, name, create, look, rename or remove";
         }
     }
     return NULL;
@@ -353,7 +353,7 @@ int shardgate_node_start(const struct shardgate_node_options *options, struct sh
     if (!claim_process()) {
         return public_fail(
             error, SG_EXISTS,
-            "this process has a node already: stop it first, or start this one in another process");
+            "this process already runs a node. Stop it first, or start this node in another process");
     }
     struct shardgate_node *n = mem_zalloc(1, sizeof *n);
     n->options = *options;
@@ -398,13 +398,12 @@ int shardgate_node_stop(struct shardgate_node *n, struct shardgate_error *error)
     monitor_unlock(&n->lock);
     if (phase == PHASE_FAILED) {
         return public_fail(error, SG_IO,
-                           "the node's store has failed, and it stands still for good: end the process");
+                           "the node's store failed, and the node has stopped permanently. Exit the process");
     }
     if (phase != PHASE_GONE) {
-        return public_fail(
-            error, SG_TIMEOUT,
-            "something of the node still hangs, as a rule a bank: all that was acknowledged is "
-            "durable, so call again or end the process");
+        return public_fail(error, SG_TIMEOUT,
+                           "the node has not finished stopping, usually because a bank connection hangs. All "
+                           "acknowledged data is durable. Call again, or exit the process");
     }
     CHECK(pthread_join(n->thread, NULL) == 0);
     node_release(n);

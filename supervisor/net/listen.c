@@ -90,7 +90,7 @@ enum sg_err listen_tcp(const char *text, int *fd, char *why, size_t why_size)
 {
     struct net_address a;
     if (!net_address_parse(text, &a) || a.is_local) {
-        (void)snprintf(why, why_size, "%s: an address of this machine and a port are expected", text);
+        (void)snprintf(why, why_size, "%s: expected an address of this machine and a port", text);
         return SG_INVALID;
     }
     enum sg_err err = listen_resolve(&a, why, why_size);
@@ -106,7 +106,9 @@ enum sg_err listen_tcp(const char *text, int *fd, char *why, size_t why_size)
         return SG_OK;
     }
     (void)snprintf(why, why_size, "%s: %s", text,
-                   problem == EADDRINUSE ? "in use: does another process listen there?" : strerror(problem));
+                   problem == EADDRINUSE
+                       ? "the address is in use. Check whether another process listens there"
+                       : strerror(problem));
     return problem == EADDRINUSE ? SG_EXISTS : problem == EADDRNOTAVAIL ? SG_INVALID : SG_IO;
 }
 

@@ -363,8 +363,8 @@ static bool is_understood(struct stream *s, uint8_t first)
         flush(s);
     }
     if (s->is_foreign) {
-        stream_close(s, s->tls != NULL ? "the other side speaks in clear, and this one TLS"
-                                       : "the other side speaks TLS, and this one in clear");
+        stream_close(s, s->tls != NULL ? "the other side does not use TLS, but this side does"
+                                       : "the other side uses TLS, but this side does not");
     }
     return !s->is_foreign;
 }
@@ -373,9 +373,10 @@ static bool take_greeting(struct stream *s, struct span data)
 {
     static const uint8_t sp[4] = {0, 'S', 'P', 0};
     if (memcmp(data.p, sp, sizeof sp) != 0) {
-        stream_close(s, "the other side speaks something else: are port and TLS right?");
+        stream_close(s, "the other side uses a different protocol. Check the port and TLS settings");
     } else if (be16_get(data.p + 4) != s->rules->peer) {
-        stream_close(s, "the other side is no counterpart: is this the right port?");
+        stream_close(
+            s, "the other side is the wrong kind of Shardgate endpoint. Check the port (peer or client)");
     } else {
         s->phase = UP;
         s->rules->up(s);
@@ -396,7 +397,7 @@ static size_t take(struct stream *s, struct span data)
         uint64_t size = be64_get(p + head - 8);
         size_t most = s->is_strange ? STREAM_STRANGE_MAX_BYTES : s->rules->message_size_max_bytes;
         if ((s->is_local && p[0] != LOCAL_MARK) || size > most) {
-            stream_close(s, "a message of the other side is over the limit, or none");
+            stream_close(s, "the other side sent an oversized or malformed message");
             break;
         }
         if (data.n - at - head < size) {
@@ -435,7 +436,7 @@ static void take_all(struct stream *s, struct span data)
     watch_soon(s);
     struct stream_budget *b = s->rules->budget;
     if (b != NULL && b->used_bytes > b->max_bytes) {
-        stream_close(s, "too many requests are half received at once: repeat");
+        stream_close(s, "too many requests are partially received. Retry");
     }
 }
 
@@ -469,7 +470,7 @@ static void on_read(uv_stream_t *handle, ssize_t n, const uv_buf_t *buffer)
     struct stream *s = handle->data;
     uvloop_enter(s->u);
     if (n == UV_EOF && s->phase == GREETING && s->tls == NULL) {
-        stream_close(s, "the other side closed the connection before it greeted: does it want TLS?");
+        stream_close(s, "the other side closed the connection before the handshake. It may require TLS");
     } else if (n < 0) {
         stream_close_uv(s, "", (int)n);
     } else if (n > 0 && s->phase != CLOSING) {
@@ -516,18 +517,19 @@ static void watch_run(struct task *task)
         s->taken_ms = now_ms;
     }
     if (s->phase < UP && now_ms - s->began_ms >= patience(s, STREAM_GREET_MS)) {
-        stream_close(s, s->lookup != NULL      ? "the name server does not answer"
-                        : s->phase == DIALLING ? "connection timed out"
-                                               : "it takes connections but does not answer");
+        stream_close(s, s->lookup != NULL ? "the DNS server did not respond"
+                        : s->phase == DIALLING
+                            ? "connection timed out"
+                            : "the other side accepted the connection but did not respond");
     } else if (s->is_strange && now_ms - s->began_ms >= patience(s, STREAM_GREET_MS)) {
-        stream_close(s, "it does not say who it is");
+        stream_close(s, "the other side did not authenticate in time");
     } else if (s->phase == UP && s->in.n > 0 && !s->is_paused &&
                now_ms - s->message_ms >= patience(s, STREAM_MESSAGE_MS)) {
-        stream_close(s, "a message was begun and not finished");
+        stream_close(s, "timed out waiting for the rest of a message");
     } else if (s->is_writing && now_ms - s->taken_ms >= patience(s, STREAM_TAKE_MS)) {
-        stream_close(s, "the other side does not take what is sent");
+        stream_close(s, "the other side stopped reading");
     } else if (is_idle && s->rules->idle_ms > 0 && now_ms - s->used_ms >= s->rules->idle_ms) {
-        stream_close(s, "nothing was asked for a long time");
+        stream_close(s, "the connection was idle for too long");
     } else if (!is_idle || s->is_strange) {
         watch_after(s, WATCH_MS);
     } else if (s->rules->idle_ms > 0) {
@@ -748,7 +750,7 @@ struct stream *stream_connect(struct uvloop *u, const char *address, unsigned tr
         s->dial.run = on_resolved;
         s->lookup = lookup_start(&to, try, on_lookup, s);
         if (s->lookup == NULL) {
-            stream_close(s, "no thread can be started to resolve the host name");
+            stream_close(s, "cannot start a thread to resolve the host name");
         }
     }
     return s;
@@ -834,11 +836,12 @@ enum sg_err stream_listen(struct uvloop *u, const char *address, const struct st
     }
     stream_port_close(p);
     if (rc == UV_EADDRINUSE) {
-        (void)snprintf(why, why_size, "%s: in use: does another process listen there?", address);
+        (void)snprintf(why, why_size,
+                       "%s: the address is in use. Check whether another process listens there", address);
         return SG_EXISTS;
     }
     (void)snprintf(why, why_size,
-                   "%s: %s (write it as tcp://ADDRESS:PORT or ipc:///PATH, with an address of this machine)",
+                   "%s: %s (expected tcp://ADDRESS:PORT or ipc:///PATH, with an address of this machine)",
                    address, uv_strerror(rc));
     return rc == UV_EINVAL || rc == UV_EADDRNOTAVAIL ? SG_INVALID : SG_IO;
 }
@@ -849,6 +852,6 @@ enum sg_err stream_address_check(const char *what, const char *address, char *wh
     if (net_address_parse(address, &a) && strcmp(a.host, NET_HOST_ANY) != 0) {
         return SG_OK;
     }
-    (void)snprintf(why, why_size, "%s %s: write it as tcp://HOST:PORT or ipc:///PATH", what, address);
+    (void)snprintf(why, why_size, "%s %s: expected tcp://HOST:PORT or ipc:///PATH", what, address);
     return SG_INVALID;
 }

@@ -43,7 +43,7 @@ struct tls {
 
 static int refuse(struct tls *t, const char *what)
 {
-    (void)snprintf(t->why, sizeof t->why, "the certificate of the other side %s", what);
+    (void)snprintf(t->why, sizeof t->why, "the other side's certificate %s", what);
     return GNUTLS_E_CERTIFICATE_ERROR;
 }
 
@@ -54,18 +54,18 @@ static const char *explain(unsigned status)
         unsigned bits;
         const char *text;
     } reasons[] = {
-        {GNUTLS_CERT_REVOKED, "was taken back by its CA: it needs a new one"},
+        {GNUTLS_CERT_REVOKED, "was revoked by its CA. Issue a new one"},
         {GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNATURE_FAILURE, /* The second: of one of equal name. */
-         "is of another CA than ours: both sides need certificates of one CA"},
-        {GNUTLS_CERT_EXPIRED, "has expired: renew it there, or look at the clocks of both machines"},
-        {GNUTLS_CERT_NOT_ACTIVATED, "is not valid yet: look at the clocks of both machines"},
+         "was issued by a different CA. Both sides need certificates from the same CA"},
+        {GNUTLS_CERT_EXPIRED, "has expired. Renew it, or check the clocks on both machines"},
+        {GNUTLS_CERT_NOT_ACTIVATED, "is not valid yet. Check the clocks on both machines"},
     };
     for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
         if ((status & reasons[i].bits) != 0) {
             return reasons[i].text;
         }
     }
-    return "is not one that our CA vouches for";
+    return "cannot be verified with the configured CA";
 }
 
 /* false: uri names nobody. */
@@ -77,10 +77,10 @@ static bool take_name(struct tls *t, struct span uri, int *verdict)
     }
     *verdict = 0;
     if (t->cluster[0] != '\0' && strcmp(name.cluster, t->cluster) != 0) {
-        *verdict = refuse(t, "is of another cluster");
+        *verdict = refuse(t, "belongs to a different cluster");
     } else if (name.is_node != t->wants_node) {
-        *verdict = refuse(t, name.is_node ? "is a node's: people and programs need one of their own"
-                                          : "is not a node's: is this the address of a node?");
+        *verdict = refuse(t, name.is_node ? "is a node certificate. Users and services need their own"
+                                          : "is not a node certificate. Check that this is a node's address");
     }
     (void)snprintf(t->peer, sizeof t->peer, "%s", name.owner);
     return true;
@@ -89,13 +89,13 @@ static bool take_name(struct tls *t, struct span uri, int *verdict)
 static int name_of(struct tls *t, const gnutls_datum_t *der)
 {
     gnutls_x509_crt_t crt;
-    int verdict = refuse(t, "names nobody: it needs the URI shardgate://CLUSTER/user/NAME");
+    int verdict = refuse(t, "has no identity. It needs the URI shardgate://CLUSTER/user/NAME");
     unsigned owners_count = 0;
     if (gnutls_x509_crt_init(&crt) < 0) {
         return GNUTLS_E_MEMORY_ERROR;
     }
     if (gnutls_x509_crt_import(crt, der, GNUTLS_X509_FMT_DER) < 0) {
-        verdict = refuse(t, "can't be read");
+        verdict = refuse(t, "cannot be read");
     } else {
         for (unsigned i = 0;; i++) {
             char uri[TLS_NAME_URI_SIZE_MAX];
@@ -105,7 +105,7 @@ static int name_of(struct tls *t, const gnutls_datum_t *der)
                 break;
             }
             if (kind < 0 && kind != GNUTLS_E_SHORT_MEMORY_BUFFER) { /* It says so of each, without an end. */
-                verdict = refuse(t, "has names that can't be read");
+                verdict = refuse(t, "has unreadable subject alternative names");
                 break;
             }
             if (kind == GNUTLS_SAN_URI) {
@@ -113,7 +113,8 @@ static int name_of(struct tls *t, const gnutls_datum_t *der)
             }
         }
         if (owners_count > 1) { /* Which one counts would be chance. */
-            verdict = refuse(t, "names several owners: it needs one URI shardgate://CLUSTER/user/NAME");
+            verdict = refuse(
+                t, "has more than one identity. It needs exactly one URI shardgate://CLUSTER/user/NAME");
         }
     }
     gnutls_x509_crt_deinit(crt);
@@ -147,7 +148,7 @@ static int judge(gnutls_session_t session)
 
 static enum sg_err file_failed(const char *what, const char *file, int rc, char *why, size_t why_size)
 {
-    (void)snprintf(why, why_size, "%s %s: %s: a file in PEM form is expected that this user may read", what,
+    (void)snprintf(why, why_size, "cannot load %s %s: %s (expected a PEM file that this user can read)", what,
                    file, gnutls_strerror(rc));
     return rc == GNUTLS_E_FILE_ERROR ? SG_IO : SG_INVALID;
 }
@@ -164,7 +165,7 @@ static enum sg_err files_judge(const struct tls_files *files, char *why, size_t 
         }
     }
     if (files->key != NULL && stat(files->key, &st) == 0 && (st.st_mode & S_IRWXO) != 0) {
-        (void)snprintf(why, why_size, "%s: other users can read this key: 'chmod 400' it", files->key);
+        (void)snprintf(why, why_size, "%s: other users can read this key. Run 'chmod 400' on it", files->key);
         return SG_REFUSED;
     }
     return SG_OK;
@@ -350,12 +351,13 @@ static bool judge_signed(const struct tls_identity *i, const struct tls_signed *
     unsigned flags = is_of_node ? GNUTLS_VERIFY_DISABLE_TIME_CHECKS : 0;
     unsigned status = is_read ? vouched(i, chain, s->chain_count, flags) : 0;
     if (!is_read) {
-        (void)refuse(&owner, "can't be read");
+        (void)refuse(&owner, "cannot be read");
     } else if (status != 0) {
         (void)refuse(&owner, explain(status));
     } else if (name_of(&owner, &own) == 0 &&
                gnutls_pubkey_verify_data2(key, algorithm_of(key), 0, &clear, &made) < 0) {
-        (void)snprintf(owner.why, sizeof owner.why, "it is no signature of %s over this", owner.peer);
+        (void)snprintf(owner.why, sizeof owner.why, "the signature of %s does not match the data",
+                       owner.peer);
     }
     gnutls_pubkey_deinit(key);
     for (size_t k = 0; k < s->chain_count; k++) {
@@ -465,11 +467,12 @@ static enum tls_state fail(struct tls *t, int rc)
 {
     if (t->why[0] == '\0' && rc == GNUTLS_E_FATAL_ALERT_RECEIVED) {
         const char *alert = gnutls_alert_get_name(gnutls_alert_get(t->session));
-        (void)snprintf(t->why, sizeof t->why,
-                       "the other side refuses us (%s): its log says why; look at our certificate and its CA",
-                       alert != NULL ? alert : "without a reason");
+        (void)snprintf(
+            t->why, sizeof t->why,
+            "the other side rejected the connection (%s). Check its log, and this side's certificate and CA",
+            alert != NULL ? alert : "no reason given");
     } else if (t->why[0] == '\0') {
-        (void)snprintf(t->why, sizeof t->why, "%s: does the other side speak TLS?", gnutls_strerror(rc));
+        (void)snprintf(t->why, sizeof t->why, "%s (check that the other side uses TLS)", gnutls_strerror(rc));
     }
     if (rc != GNUTLS_E_FATAL_ALERT_RECEIVED) {
         (void)gnutls_alert_send_appropriate(t->session, rc);

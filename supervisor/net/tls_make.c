@@ -50,7 +50,7 @@ static enum sg_err signer_read(struct signer *s, const struct tls_pair *from, ch
     int rc = gnutls_x509_crt_import(s->cert, &cert, GNUTLS_X509_FMT_PEM);
     rc = rc < 0 ? rc : gnutls_x509_privkey_import(s->key, &key, GNUTLS_X509_FMT_PEM);
     if (rc < 0) {
-        (void)snprintf(why, why_size, "the CA's certificate or key can't be read: %s", gnutls_strerror(rc));
+        (void)snprintf(why, why_size, "cannot read the CA's certificate or key: %s", gnutls_strerror(rc));
         return SG_INVALID;
     }
     return SG_OK;
@@ -169,7 +169,7 @@ static enum sg_err revoke(const struct signer *by, gnutls_x509_crl_t list, struc
     mem_require(gnutls_x509_crt_init(&crt) == 0);
     rc = rc < 0 || cert.n == 0 ? rc : gnutls_x509_crt_import(crt, &pem, GNUTLS_X509_FMT_PEM);
     if (rc < 0) {
-        (void)snprintf(why, why_size, "the certificate or the list of revoked ones can't be read: %s",
+        (void)snprintf(why, why_size, "cannot read the certificate or the revocation list: %s",
                        gnutls_strerror(rc));
         gnutls_x509_crt_deinit(crt);
         return SG_INVALID;

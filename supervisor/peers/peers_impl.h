@@ -16,9 +16,9 @@
      4096) /* TLS adds 22 bytes to 16 KiB. */
 #define REMOVED_COUNT 64
 #define PEERS_GUESTS (PEER_STRANGERS_MAX + NODES_MAX)
-#define PEERS_MEMBER_ADDRESS "address of a node"
-#define PEERS_NO_MEMBER "no node of this name is a member of this cluster"
-#define PEERS_OTHER_NODE "another node answers at its address: compare the addresses under nodes"
+#define PEERS_MEMBER_ADDRESS "node address"
+#define PEERS_NO_MEMBER "this cluster has no member with this name"
+#define PEERS_OTHER_NODE "a different node responds at its address. Check the addresses under nodes"
 
 /* What NNG's threads hand to the loop, in the order it happened. */
 enum event_kind { EVENT_FRAME, EVENT_OUT_UP, EVENT_OUT_DOWN, EVENT_IN_DOWN };

@@ -57,7 +57,7 @@ static bool unseal(struct peers *p, struct pipe *pipe, struct span sealed, struc
     }
     enum tls_state state = tls_take(s->tls, sealed, &e->frame, &raw);
     const char *why = state == TLS_FAILED  ? tls_why(s->tls)
-                      : state == TLS_ENDED ? "it ended the session"
+                      : state == TLS_ENDED ? "the peer closed the TLS session"
                                            : NULL;
     if (state == TLS_UP && s->node == 0) {
         struct peers_peer *m = peers_named(p, tls_peer(s->tls));

@@ -76,23 +76,22 @@ static struct span trimmed(const uint8_t *p, size_t size)
 static const char *fault_of(const struct dishonor *d, const struct originator_settings *o)
 {
     if (!dishonor_is_code(d->code)) {
-        return "as: one of R61 (misrouted), R62 (after a reversal), R67 (it came twice), R68 (too late), R69 "
-               "(wrong "
-               "fields), R70 (not permitted, or not asked for)";
+        return "as: expected R61 (misrouted), R62 (erroneous or reversing debit), R67 (duplicate), R68 "
+               "(untimely), R69 (field errors) or R70 (not accepted or not requested)";
     }
     if (d->text.n > DISHONOR_TEXT_SIZE || !span_is_printable(d->text)) {
-        return "reason: it goes to the receiving bank, in up to 21 characters";
+        return "reason: must be at most 21 printable characters, because it is sent to the RDFI";
     }
     if (span_is(d->code, "R69") && d->text.n == 0) {
-        return "reason: R69 says which fields are wrong, by the numbers of the rules, like 01*03";
+        return "reason: R69 needs Nacha's codes for the incorrect fields, such as 01*03";
     }
     if (o == NULL || sec_is_passed(d->payment->sec)) {
-        return "a payment of this entry class can't be spoken of here: have your bank dishonor its return";
+        return "cannot dishonor a return of this SEC code here. Ask your bank to dishonor it";
     }
     if (d->item->amount.n == 0) {
-        return "it moved no money";
+        return "cannot dishonor a zero-dollar return";
     }
-    return d->item->reason.n == 3 ? NULL : "the return has no reason";
+    return d->item->reason.n == 3 ? NULL : "the return has no reason code";
 }
 
 /* What both have in common. records: header, entry and addenda, of which the entry stands there as it came. It goes to the bank `to`. */
@@ -102,7 +101,7 @@ static enum sg_err answer_of(const struct settings *s, const struct command_item
     uint8_t *entry = records + ACH_RECORD_SIZE;
     uint8_t kind = entry[ED_CODE_AT];
     if (kind < '2' || kind > '5' || entry[ED_CODE_AT + 1] != (i->side == SIDE_DEBIT ? '6' : '1')) {
-        return text_fail(why, why_size, "its transaction code is none of a return");
+        return text_fail(why, why_size, "the entry does not have a return transaction code");
     }
     *out = (struct transfer){
         .routing_number = s->shard.routing_number,
@@ -180,33 +179,30 @@ static const char *contest_fault(const struct contest *c)
     }
     ach_odfi(&c->settings->shard, ours);
     if (span_is(c->code, "R74")) {
-        return "as: R74 is the return with its fields mended, which our bank has and this program has not: "
-               "have "
-               "the bank send it";
+        return "as: R74 needs the corrected return, which only your bank has. Ask your bank to send it";
     }
     if (!is_code) {
-        return "as: one of R71 (misrouted), R72 (the dishonor came too late), R73 (the return came in time), "
-               "R75 "
-               "(it was no duplicate), R76 (it had no error), R77 (the money is not here)";
+        return "as: expected R71 (misrouted), R72 (untimely dishonor), R73 (timely original return), R75 "
+               "(not a duplicate), R76 (no errors found) or R77 (R62 not accepted)";
     }
     if (span_is(c->code, "R73") != has_days) {
-        return "date: R73, and no other reason, says when the entry settled and when our bank returned it, "
-               "like "
-               "2026-11-30,2026-12-01";
+        return "date: required for R73 and allowed only there. Give the entry's settlement date and the date "
+               "your bank returned it, such as 2026-11-30,2026-12-01";
     }
     if (has_days &&
         (c->returned.n < c->settled.n || (!day_is_none(c->item->day) && c->returned.n > c->item->day.n))) {
-        return "date: first the entry settled, then our bank returned it, then the dishonor settled";
+        return "date: the return date must be between the entry's settlement date and the dishonor's "
+               "settlement date";
     }
     if (memcmp(c->entry + ED_RDFI_AT, ours, ED_RDFI_SIZE) != 0) {
-        return "the dishonor goes to another bank than this routing number's: only that bank can contest it";
+        return "the dishonored return is addressed to a different bank, and only that bank can contest it";
     }
     if (c->item->amount.n == 0) {
-        return "it moved no money";
+        return "cannot dishonor a zero-dollar return";
     }
     if (!can_be_repeated(c)) {
-        return "its entry class, company, description or a trace number is none that the rules allow: have "
-               "your bank contest it";
+        return "its SEC code, company, description or trace number violates the Nacha rules. Ask your bank "
+               "to contest it";
     }
     return c->settings->shard.originators_count > 0 ? NULL : "this routing number has no originator";
 }

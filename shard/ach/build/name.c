@@ -15,10 +15,9 @@ static enum sg_err render(struct rendering *r, char out[ACH_NAME_SIZE])
     r->size_max = FILE_NAME_SIZE_MAX;
     enum sg_err err = template_put(r, r->settings->file_name);
     if (err == SG_OK && !(r->has_date && r->has_modifier) && !r->has_sequence) {
-        (void)snprintf(
-            r->why, r->why_size,
-            "file_name: without {sequence}, or a whole {date} (year, month and day) and {modifier}, a "
-            "name would come twice");
+        (void)snprintf(r->why, r->why_size,
+                       "file_name: names would repeat. Include {sequence}, or both a full {date} (year, "
+                       "month and day) and {modifier}");
         err = SG_INVALID;
     }
     out[err == SG_OK ? r->n : 0] = '\0';
@@ -47,11 +46,10 @@ enum sg_err name_check(const struct settings *s, char *why, size_t why_size)
     enum sg_err err = render(&r, out);
     bool is_later = r.has_later || !(r.has_date && r.has_modifier);
     if (err == SG_OK && is_later && s->level < LEVEL_TIMES) {
-        (void)snprintf(
-            why, why_size,
-            "file_name: time, index, originator, endpoint, :lower, :upper and names without {date} and "
-            "{modifier} are of level %u",
-            LEVEL_TIMES);
+        (void)snprintf(why, why_size,
+                       "file_name: time, index, originator, endpoint, :lower, :upper and names without "
+                       "{date} and {modifier} are not available before format version %u",
+                       LEVEL_TIMES);
         err = SG_INVALID;
     }
     return err;
@@ -108,11 +106,10 @@ static enum sg_err check_apart(const struct shard_settings *s, char *why, size_t
             continue;
         }
         if (open.n > 0) {
-            (void)snprintf(
-                why, why_size,
-                "file_name: nobody could tell where {%.*s} ends and {%.*s} begins, so that two files might "
-                "have one name: put a '.' right behind the first",
-                (int)open.n, (const char *)open.p, (int)key.n, (const char *)key.p);
+            (void)snprintf(why, why_size,
+                           "file_name: {%.*s} runs into {%.*s}, so two files could get the same name. Put a "
+                           "'.' directly after the first",
+                           (int)open.n, (const char *)open.p, (int)key.n, (const char *)key.p);
             return SG_INVALID;
         }
         open = has_end(s, key, span_of(t.p + i + 1, t.n - i - 1)) ? SPAN_NONE : key;
@@ -157,7 +154,7 @@ enum sg_err name_judge(const struct shard_settings *s, char *why, size_t why_siz
                         strchr("-_.+#@()=,~", *c) != NULL;
         if (!is_plain) {
             (void)snprintf(why, why_size,
-                           "file_name: %s: a name may have only letters, digits and - _ . + # @ ( ) = , ~",
+                           "file_name: %s: a name can contain only letters, digits and - _ . + # @ ( ) = , ~",
                            out);
             err = SG_INVALID;
         }

@@ -79,8 +79,9 @@ enum sg_err passed_check(const struct settings *s, const struct transfer *t, cha
 {
     const size_t entry = ACH_RECORD_SIZE;
     if (s->shard.balanced && !ach_has_offset_batch(s, t->sec)) {
-        return text_fail(why, why_size,
-                         "sec: a batch that is passed on can't be balanced, as this routing number's are");
+        return text_fail(
+            why, why_size,
+            "sec: a pass-through batch cannot be balanced, and this routing number sends balanced files");
     }
     if (t->cipher.n > 0) {
         return SG_OK;
@@ -97,9 +98,7 @@ enum sg_err passed_check(const struct settings *s, const struct transfer *t, cha
         is_right = is_right && t->addenda[i].n == ACH_RECORD_SIZE && t->addenda[i].p[0] == '7' &&
                    text_is_digits(span_of(t->addenda[i].p + AP_CODE_AT, AP_CODE_SIZE));
     }
-    return is_right
-               ? SG_OK
-               : text_fail(why, why_size,
-                           "sec: the records of this entry class do not say what the payment does, or no "
-                           "bank takes them");
+    return is_right ? SG_OK
+                    : text_fail(why, why_size,
+                                "sec: the pass-through records are invalid or do not match the payment");
 }

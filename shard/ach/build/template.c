@@ -8,11 +8,12 @@ static enum sg_err put_char(struct rendering *r, uint8_t c)
     const char *what = r->is_line ? "a line" : "a name";
     bool is_good = r->is_line ? c >= 0x20 && c <= 0x7E : c > 0x20 && c <= 0x7E && c != '/' && c != '\\';
     if (!is_good) {
-        (void)snprintf(r->why, r->why_size, "%s: %s has no character 0x%02X", r->key, what, (unsigned)c);
+        (void)snprintf(r->why, r->why_size, "%s: %s cannot contain the character 0x%02X", r->key, what,
+                       (unsigned)c);
         return SG_INVALID;
     }
     if (r->n == 0 && c == '.' && !r->is_line) {
-        (void)snprintf(r->why, r->why_size, "%s: a name does not begin with '.'", r->key);
+        (void)snprintf(r->why, r->why_size, "%s: a name cannot begin with '.'", r->key);
         return SG_INVALID;
     }
     if (r->n == r->size_max) {
@@ -60,7 +61,7 @@ static enum sg_err put_date_part(struct rendering *r, uint8_t letter)
         r->has_later = true;
         return template_number(r, 2, (uint64_t)(letter == 'H' ? r->name->minute / 60 : r->name->minute % 60));
     default:
-        (void)snprintf(r->why, r->why_size, "%s: {date:...} knows %%Y %%y %%m %%d %%j %%H %%M, not %%%c",
+        (void)snprintf(r->why, r->why_size, "%s: {date:...} supports %%Y %%y %%m %%d %%j %%H %%M, not %%%c",
                        r->key, letter > 0x20 && letter < 0x7F ? (char)letter : '?');
         return SG_INVALID;
     }
@@ -118,7 +119,7 @@ static enum sg_err put_modifier(struct rendering *r, enum letters letters)
 {
     char c = r->name->modifier;
     if (!((c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'))) {
-        (void)snprintf(r->why, r->why_size, "a file ID modifier is A to Z or 0 to 9");
+        (void)snprintf(r->why, r->why_size, "the file ID modifier must be A to Z or 0 to 9");
         return SG_INVALID;
     }
     r->has_modifier = true;
@@ -132,11 +133,10 @@ static enum sg_err put_originator(struct rendering *r, enum letters letters)
         return put_text(r, r->settings->stream_originator, letters);
     }
     if (r->settings->originators_count != 1) {
-        (void)snprintf(
-            r->why, r->why_size,
-            "%s: {originator}: this routing number has %zu originators, and a file holds the payments of "
-            "all of them: give each a stream that matches it alone",
-            r->key, r->settings->originators_count);
+        (void)snprintf(r->why, r->why_size,
+                       "%s: {originator} is ambiguous, because a file can hold payments of %zu originators. "
+                       "Give each originator its own stream",
+                       r->key, r->settings->originators_count);
         return SG_INVALID;
     }
     return put_text(r, r->settings->originators[0], letters);
@@ -225,9 +225,8 @@ static enum sg_err put_placeholder(struct rendering *r, struct span key)
         return err;
     }
     (void)snprintf(r->why, r->why_size,
-                   "%s: unknown placeholder {%s}; known are routing_number, shard_name, origin, originator, "
-                   "endpoint, date, "
-                   "date:FORMAT, time, window, modifier, sequence%s",
+                   "%s: unknown placeholder {%s}. Use routing_number, shard_name, origin, originator, "
+                   "endpoint, date, date:FORMAT, time, window, modifier, sequence%s",
                    r->key, span_cstr(key, text, sizeof text), r->more == NULL ? ", index" : r->more_known);
     return SG_INVALID;
 }

@@ -104,15 +104,14 @@ enum sg_err totals_name(const struct settings *s, const struct command_seal *sea
                           .why_size = why_size};
     enum sg_err err = template_put(&r, s->endpoint.totals_name);
     if (err == SG_OK && !(r.has_date && r.has_modifier) && !r.has_sequence) {
-        (void)snprintf(
-            why, why_size,
-            "totals_file.name: without {file_name}, {sequence}, or a whole {date} and {modifier}, a name "
-            "would come twice");
+        (void)snprintf(why, why_size,
+                       "totals_file.name: names would repeat. Include {file_name}, {sequence}, or both a "
+                       "full {date} and {modifier}");
         err = SG_INVALID;
     }
     out[err == SG_OK ? r.n : 0] = '\0';
     if (err == SG_OK && span_eq(seal->name, span_str(out))) {
-        (void)snprintf(why, why_size, "totals_file.name: it must not be the file's own name");
+        (void)snprintf(why, why_size, "totals_file.name: must differ from the name of the ACH file");
         out[0] = '\0';
         err = SG_INVALID;
     }
@@ -215,7 +214,7 @@ enum sg_err ack_check(const struct endpoint_settings *e, char *why, size_t why_s
         if (!is_key && (c == '{' || c == '}' || c == '/' || c <= ' ' || c > '~')) {
             (void)snprintf(
                 why, why_size,
-                "ack.name: a file's name is expected, with {file_name} for ours and * for any characters");
+                "ack.name: expected a file name, with {file_name} for the uploaded file and * as a wildcard");
             return SG_INVALID;
         }
         count += is_key ? 1 : 0;
@@ -223,7 +222,7 @@ enum sg_err ack_check(const struct endpoint_settings *e, char *why, size_t why_s
     }
     if (count != 1) {
         (void)snprintf(why, why_size,
-                       "ack.name: {file_name} must stand in it once: how else is it about our file?");
+                       "ack.name: must contain {file_name} exactly once, to identify the uploaded file");
         return SG_INVALID;
     }
     return SG_OK;

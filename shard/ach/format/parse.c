@@ -59,8 +59,7 @@ static enum sg_err take_number(struct parser *p, enum ach_field_id id, uint64_t 
     }
     if (others > 0 && (field->need == ACH_MANDATORY || blanks < field->size)) {
         char name[32];
-        (void)snprintf(p->why, p->why_size,
-                       "line %zu, column %d: something else than digits stands in a field of digits (%s)",
+        (void)snprintf(p->why, p->why_size, "line %zu, column %d: a numeric field contains a non-digit (%s)",
                        p->record.line, field->start, spoken(field, name));
         return SG_INVALID;
     }
@@ -318,11 +317,11 @@ static enum sg_err take_record(struct parser *p)
     case ACH_FILE_HEADER: /* The reader lets only the first record be one. */
         return take_file_header(p);
     case ACH_BATCH_HEADER:
-        return in_batch ? fail(p, "a batch begins within a batch") : take_batch_header(p);
+        return in_batch ? fail(p, "a batch header is inside another batch") : take_batch_header(p);
     case ACH_ENTRY:
     case ACH_ENTRY_CTX:
     case ACH_ENTRY_POP:
-        return in_batch ? take_entry(p) : fail(p, "an entry stands outside of a batch");
+        return in_batch ? take_entry(p) : fail(p, "an entry is outside a batch");
     case ACH_ADDENDA_05:
     case ACH_ADDENDA_98:
     case ACH_ADDENDA_99:
@@ -330,15 +329,15 @@ static enum sg_err take_record(struct parser *p)
     case ACH_ADDENDA_PASSED:
         return in_batch && p->only_batches ? SG_OK
                : in_batch                  ? take_addenda(p)
-                                           : fail(p, "an addenda record stands outside of a batch");
+                                           : fail(p, "an addenda record is outside a batch");
     case ACH_BATCH_CONTROL:
-        return in_batch ? take_batch_control(p) : fail(p, "a batch control without its batch");
+        return in_batch ? take_batch_control(p) : fail(p, "a batch control record has no batch header");
     case ACH_FILE_CONTROL:
-        return in_batch ? fail(p, "the file ends within a batch") : take_file_control(p);
+        return in_batch ? fail(p, "the file ends inside a batch") : take_file_control(p);
     case ACH_RECORD_KINDS:
         break;
     }
-    return fail(p, "an unknown record");
+    return fail(p, "the record type is unknown");
 }
 
 /* Count the records by their first character: there are no more batches, entries and addenda than that. */
@@ -440,7 +439,7 @@ static enum sg_err walk_take(struct ach_walk *w)
     struct parser *p = &w->parser;
     uint8_t type = p->record.text[0];
     if (type == '7' && p->entry != NULL && p->addenda_count == TRANSFER_ADDENDA_MAX) {
-        return fail(p, "an entry has more addenda records than their numbers can count");
+        return fail(p, "an entry has more than 9,999 addenda records");
     }
     p->arena = type == '5' ? &w->of_batch : type == '6' || type == '7' ? &w->of_entry : &w->of_file;
     if (type == '5' || type == '6') {

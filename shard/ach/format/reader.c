@@ -44,13 +44,13 @@ static const char *fill(struct ach_reader *r, struct span line, size_t *column)
 {
     *column = ACH_RECORD_SIZE + 1;
     if (line.n > ACH_RECORD_SIZE) {
-        return "more than 94 characters";
+        return "the record is longer than 94 characters";
     }
     if (ach_has_control(line)) {
         for (*column = 1; line.p[*column - 1] >= ' ';) {
             (*column)++;
         }
-        return "a control character";
+        return "the record contains a control character";
     }
     memcpy(r->text, line.p, line.n);
     memset(r->text + line.n, ' ', sizeof r->text - line.n);
@@ -102,10 +102,10 @@ static enum sg_err finish(struct ach_reader *r, char *why, size_t why_size)
     struct span line;
     while (take_line(r, &line)) {
         if (!is_all(line, '9')) {
-            return fail(r, 1, why, why_size, "something stands behind the file control");
+            return fail(r, 1, why, why_size, "unexpected data follows the file control record");
         }
         if (line.n > ACH_RECORD_SIZE) {
-            return fail(r, ACH_RECORD_SIZE + 1, why, why_size, "more than 94 characters");
+            return fail(r, ACH_RECORD_SIZE + 1, why, why_size, "the record is longer than 94 characters");
         }
     }
     return SG_NOTFOUND;
@@ -119,7 +119,7 @@ enum sg_err ach_reader_next(struct ach_reader *r, struct ach_record *out, char *
     }
     if (!take_line(r, &line)) {
         r->line++;
-        return fail(r, 1, why, why_size, "the file ends without its control record");
+        return fail(r, 1, why, why_size, "the file control record is missing");
     }
     size_t column;
     const char *fault = fill(r, line, &column);
@@ -127,15 +127,15 @@ enum sg_err ach_reader_next(struct ach_reader *r, struct ach_record *out, char *
         return fail(r, column, why, why_size, fault);
     }
     if (is_all(line, '9')) {
-        return fail(r, 1, why, why_size, "filler, where the file control must come first");
+        return fail(r, 1, why, why_size, "a filler record comes before the file control record");
     }
     enum ach_record_kind kind = kind_of(r);
     if (kind == ACH_RECORD_KINDS) {
         return fail(r, r->text[0] == '7' ? AD_CODE_AT + 1 : 1, why, why_size,
-                    "an unknown record or addenda type");
+                    "the record type or addenda type is unknown");
     }
     if ((kind == ACH_FILE_HEADER) == r->is_begun) {
-        return fail(r, 1, why, why_size, "a file begins with its header, and has one");
+        return fail(r, 1, why, why_size, "a file must begin with exactly one file header");
     }
     if (kind == ACH_BATCH_HEADER) {
         r->in_ctx = is_ctx(r->text);

@@ -9,7 +9,7 @@
 
 struct ach_reason {
     const char *code; /* "R03" */
-    const char *text; /* "no account, or not this receiver's" */
+    const char *text; /* Nacha's title: "No Account/Unable to Locate Account" */
     /* The receiving bank has two banking days, or, where the receiver must object first, 60 days. */
     bool is_long;
     bool is_untimed; /* It may come at any time: somebody has asked for it, or the receiver refuses. */
@@ -17,13 +17,16 @@ struct ach_reason {
     bool is_unauthorized, is_administrative; /* Counted apart in return rates. */
 };
 
-/* Look up a code as this format level knows it: level 3 adds R90. Return NULL, or "", for an unknown code. */
+/* Look up a code as this format level knows it: level 3 adds R90. Return NULL for an unknown code. */
 const struct ach_reason *ach_reason_at(struct span code, uint32_t level);
+/* Return the text that apply stores at this level, or "" for an unknown code. From level 3 on it is the title. */
 const char *ach_reason_text_at(struct span code, uint32_t level);
+/* Return the text to show for a stored one: the code's title if level 2 stored its description, and otherwise stored. */
+struct span ach_reason_shown(struct span code, struct span stored);
 
 /* Look up a code as levels 1 and 2 know it. NULL: no such code. Case counts. */
 const struct ach_reason *ach_reason_of(struct span code);
-/* Its text; "" for a code that is not known. */
+/* Return the title of such a code, or "" for an unknown code. */
 const char *ach_reason_text(struct span code);
 
 #endif

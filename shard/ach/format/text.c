@@ -64,20 +64,20 @@ bool text_is_digits(struct span s)
 static enum sg_err text_check(const struct text_rule *r, char *why, size_t why_size)
 {
     if (r->text.n > r->size_max) {
-        (void)snprintf(why, why_size, "%s: has %zu characters, the field takes %zu", r->key, r->text.n,
+        (void)snprintf(why, why_size, "%s: has %zu characters, but the maximum is %zu", r->key, r->text.n,
                        r->size_max);
         return SG_INVALID;
     }
     if (!span_is_printable(r->text)) {
-        (void)snprintf(why, why_size, "%s: has a character outside of printable ASCII", r->key);
+        (void)snprintf(why, why_size, "%s: must contain only printable ASCII", r->key);
         return SG_INVALID;
     }
     if (r->text.n > 0 && r->text.p[0] == ' ') {
-        (void)snprintf(why, why_size, "%s: begins with a blank", r->key);
+        (void)snprintf(why, why_size, "%s: must not begin with a space", r->key);
         return SG_INVALID;
     }
     if (r->mandatory && text_is_blank_or_zero(r->text)) {
-        (void)snprintf(why, why_size, "%s: must be neither empty nor all zeros", r->key);
+        (void)snprintf(why, why_size, "%s: must not be empty or all zeros", r->key);
         return SG_INVALID;
     }
     return SG_OK;

@@ -32,9 +32,9 @@ enum sg_err ach_leniencies_parse(struct span text, ach_rule_set *out, char *why,
         size_t n = comma == NULL ? text.n : (size_t)(comma - text.p);
         ach_rule_set one = leniency_of(span_of(text.p, n));
         if (one == 0) {
-            size_t used =
-                (size_t)snprintf(why, why_size, "%.*s can't be forgiven; these can:", n > 32 ? 32 : (int)n,
-                                 (const char *)text.p);
+            size_t used = (size_t)snprintf(
+                why, why_size, "%.*s is not a rule that can be relaxed. These are:", n > 32 ? 32 : (int)n,
+                (const char *)text.p);
             for (size_t i = 0; i < LENIENCIES_COUNT && used < why_size; i++) {
                 used += (size_t)snprintf(why + used, why_size - used, "%s %s", i == 0 ? "" : ",",
                                          ach_rule_name(leniencies[i]));
@@ -108,8 +108,8 @@ static void batch_look(struct ach_intake *in, uint64_t number, struct span line)
         return;
     }
     check_tell(intake_at(in, number), ACH_RULE_FOREIGN, COLUMN(BH_SEC),
-               "a batch of class %.3s: taken in are " SECS_TEXT
-               "; bring the bank this one in a file of its own",
+               "SEC code %.3s is not supported (only " SECS_TEXT
+               "). Send this batch to the bank in a separate file",
                (const char *)line.p + BH_SEC_AT);
 }
 

@@ -55,9 +55,10 @@ bool ach_intake_is_named(struct span id, struct span *name, uint64_t *place);
 
 /* What to do with a file that was refused, for its id, twice: of an earlier try, or by another node, payments may be
  * in, and with another modifier they would be paid again. */
-#define ACH_INTAKE_BEFORE                                                                   \
-    "payments of it may be in from before: if 'shardgate transfers show %s-1' finds one,\n" \
-    "'shardgate transfers cancel %s' before the file is handed in with another file ID modifier\n"
+#define ACH_INTAKE_BEFORE                                                                              \
+    "some of its payments may have been accepted earlier. If 'shardgate transfers show %s-1' finds "   \
+    "one,\nrun 'shardgate transfers cancel %s' before you resubmit the file with a different file ID " \
+    "modifier\n"
 
 struct ach_intake {
     struct aba destination; /* 0: the file names no routing number; who hands it in must. */

@@ -94,21 +94,19 @@ static const struct originator_settings *originator_of(struct ach_intake *in, co
         return f.best;
     }
     if (is_known) {
+        check_tell(intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_NAME),
+                   "originators %s and %s both match this batch. Give only one of them its company name and "
+                   "discretionary data, or remove one from the shard",
+                   span_cstr(f.best->name, name, sizeof name), span_cstr(f.other->name, other, sizeof other));
+    } else if (f.best != NULL) {
         check_tell(
             intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_NAME),
-            "originators %s and %s both fit: let only one of them have the company name and discretionary "
-            "data of this batch, or take the other from the shard",
-            span_cstr(f.best->name, name, sizeof name), span_cstr(f.other->name, other, sizeof other));
-    } else if (f.best != NULL) {
-        check_tell(intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_NAME),
-                   "company name or discretionary data are not those of originator %s, which has this "
-                   "identification",
-                   span_cstr(f.best->name, name, sizeof name));
+            "the company name or discretionary data does not match originator %s, which has this company ID",
+            span_cstr(f.best->name, name, sizeof name));
     } else {
-        check_tell(
-            intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_ID),
-            "no originator of routing number %s has the company identification %s: 'shardgate apply' one",
-            aba_text(s->shard.routing_number, aba), span_cstr(b->company_id, id, sizeof id));
+        check_tell(intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_ID),
+                   "routing number %s has no originator with company ID %s. Add one with 'shardgate apply'",
+                   aba_text(s->shard.routing_number, aba), span_cstr(b->company_id, id, sizeof id));
     }
     return NULL;
 }
@@ -123,16 +121,15 @@ static struct company company_of(struct ach_intake *in, const struct settings *s
                    !is_written_alike(s, c.originator, b->company_name, b->discretionary);
     ach_odfi(&s->shard, odfi);
     if (strtoull(odfi, NULL, 10) != b->odfi && !intake_forgives(in, ACH_RULE_ODFI)) {
-        check_tell(
-            intake_at(in, b->line), ACH_RULE_ODFI, COLUMN(BH_ODFI),
-            "the originating DFI is not %s, which 'odfi' says of this routing number: correct that setting, "
-            "or forgive originating-dfi, and ours is written",
-            odfi);
+        check_tell(intake_at(in, b->line), ACH_RULE_ODFI, COLUMN(BH_ODFI),
+                   "the originating DFI does not match the odfi setting, %s. Correct the setting, or relax "
+                   "the rule originating-dfi (lenient) to overwrite the field",
+                   odfi);
     }
     if (!is_passed && c.originator != NULL && b->status != (c.originator->federal_agency ? '2' : '1')) {
         check_tell(intake_at(in, b->line), ACH_RULE_BATCH_HEADER, COLUMN(BH_STATUS),
-                   "the originator status code is not that of this originator, which is %s federal agency",
-                   c.originator->federal_agency ? "a" : "no");
+                   "the originator status code does not match this originator, which is %s federal agency",
+                   c.originator->federal_agency ? "a" : "not a");
     }
     if (b->effective.n != BH_EFFECTIVE_SIZE || !verify_date(b->effective.p, &c.effective)) {
         c.effective = DAY_NONE; /* Forgiven. */
@@ -348,7 +345,7 @@ static void take_entry(struct ach_payments *p, const struct ach_parsed_entry *re
     }
     if (!take_code(e.code, t)) {
         check_tell(intake_at(in, e.line), ACH_RULE_CODE, COLUMN(ED_CODE),
-                   "transaction code %02u is no payment or prenote that is sent on", e.code);
+                   "transaction code %02u is not a forward payment or prenote", e.code);
     } else if (c->originator != NULL) {
         t->originator = c->originator->name;
         if (p->is_judging) {
@@ -398,9 +395,8 @@ static void take_batch(struct ach_payments *p, const struct ach_parsed_batch *b)
     if (sec_parse(b->sec) == SEC_NONE && !may_pass) {
         check_tell(
             intake_at(p->in, b->line), ACH_RULE_FOREIGN, COLUMN(BH_SEC),
-            "a batch of class %.*s: taken in are " SECS_TEXT
-            "; bring the bank this one in a file of its own, or let such batches pass (the shard's key "
-            "foreign_batches)",
+            "SEC code %.*s is not supported (only " SECS_TEXT
+            "). Send this batch to the bank in a separate file, or set foreign_batches: pass on the shard",
             (int)b->sec.n, b->sec.n > 0 ? (const char *)b->sec.p : "");
     } else {
         p->company = company_of(p->in, p->settings, ach_walk_file(p->walk), b);
@@ -480,11 +476,10 @@ static void judge_traces(const struct ach_payments *p)
     in->keeps_traces = false;
     ach_odfi(&p->settings->shard, odfi);
     if (in->findings_count == 0 && !intake_forgives(in, ACH_RULE_TRACE)) {
-        check_tell(
-            intake_at(in, p->trace_fault_line), ACH_RULE_TRACE, COLUMN(ED_TRACE),
-            "trace numbers that are kept ascend through the whole file, from %s0000001 to %s%u: forgive "
-            "trace-number, and new ones are written",
-            odfi, odfi, TRACE_KEPT_MAX);
+        check_tell(intake_at(in, p->trace_fault_line), ACH_RULE_TRACE, COLUMN(ED_TRACE),
+                   "preserved trace numbers must ascend through the file, from %s0000001 to %s%u. Relax the "
+                   "rule trace-number (lenient) to assign new ones",
+                   odfi, odfi, TRACE_KEPT_MAX);
     }
 }
 
@@ -502,10 +497,10 @@ static enum sg_err judge_all(struct ach_intake *in, const struct settings *s, st
     in->keeps_traces = s->shard.keep_traces;
     if (in->destination.n != 0 && in->destination.n != s->shard.routing_number.n) {
         check_tell(intake_at(in, 1), ACH_RULE_DESTINATION, COLUMN(FH_DESTINATION),
-                   "the file is for another bank than %s", aba_text(s->shard.routing_number, aba));
+                   "the file's immediate destination is not %s", aba_text(s->shard.routing_number, aba));
     }
     if (in->entries_count == 0) {
-        check_tell(intake_at(in, 1), ACH_RULE_ORDER, 0, "a file without entries");
+        check_tell(intake_at(in, 1), ACH_RULE_ORDER, 0, "the file has no entries");
     }
     for (; ach_payments_next(p, a, &t, &line); in->count++) {
         CHECK(in->count < in->entries_count);

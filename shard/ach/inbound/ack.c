@@ -261,13 +261,13 @@ static void judge(const struct ack_form *form, const struct span all[FIELDS], st
     }
     bool has_header = out->origin.n > 0 && !day_is_none(out->date) && out->modifier != '\0';
     if (out->name.n == 0 && !has_header) {
-        out->fault = "it does not say which file is meant";
+        out->fault = "the acknowledgment does not identify a file";
     } else if (out->is_of_batch && all[BATCH].n == 0) {
-        out->fault = "it does not say which batch is meant";
+        out->fault = "the acknowledgment does not identify a batch";
     } else if (all[ANSWER].n == 0) {
-        out->fault = "it does not say what became of the file";
+        out->fault = "the acknowledgment has no file status";
     } else if (out->answer == FILE_ANSWER_NONE) {
-        out->fault = "its word for what became of the file is not one of ack_forms";
+        out->fault = "the acknowledgment has a file status that is not listed in ack_forms";
         out->reason = all[ANSWER];
     }
 }
@@ -294,7 +294,7 @@ bool ack_next(struct ack_reader *r, struct ack_said *out)
         return false;
     }
     judge(r->form, all, r->arena, out);
-    out->fault = is_clear ? out->fault : "it says two things of one file";
+    out->fault = is_clear ? out->fault : "the acknowledgment has conflicting values for one file";
     return true;
 }
 
@@ -308,24 +308,25 @@ static const char *pattern_check(struct span pattern, unsigned *has)
     bool is_first = true;
     if (pattern.n == 0 || pattern.n > ACK_PATTERN_SIZE_MAX || !span_is_printable(pattern) ||
         pattern.p[0] == ' ' || pattern.p[pattern.n - 1] == ' ') {
-        return "a line or word is empty, too long, not printable, or has blanks at its ends";
+        return "a line or word is empty, too long, not printable, or begins or ends with a space";
     }
     for (size_t i = 1; i < pattern.n; i++) {
         if (pattern.p[i] == ' ' && pattern.p[i - 1] == ' ') {
-            return "one blank stands for any number of them";
+            return "use a single space, which matches any number of spaces";
         }
     }
     do {
         struct span text = text_of(pattern, &next, &size);
         pattern = behind(pattern, text.n + size);
         if (find(text, span_str("{")) < text.n) {
-            return "{name}, {origin}, {date}, {modifier}, {batch}, {answer} and {reason} are known";
+            return "unknown placeholder. Use {name}, {origin}, {date}, {modifier}, {batch}, {answer} or "
+                   "{reason}";
         }
         if (!is_first && text.n == 0 && next != TEXT) {
-            return "between two placeholders stands some text";
+            return "two placeholders must be separated by text";
         }
         if (next < FIELDS && (*has & 1u << next) != 0) {
-            return "a placeholder stands in a line once";
+            return "a placeholder can appear only once in a line";
         }
         *has |= next < FIELDS ? 1u << next : 0;
         is_first = false;
@@ -341,12 +342,12 @@ static const char *words_check(const struct ack_form *form)
             unsigned has = 0;
             const char *why = pattern_check(form->words[a][i], &has);
             if (why != NULL || has != 0) {
-                return why != NULL ? why : "a word has no placeholder but *";
+                return why != NULL ? why : "a status word can contain * but no placeholder";
             }
         }
         count += form->words_count[a];
     }
-    return count > 0 ? NULL : "no word says what became of a file: pended, rejected, acknowledged or partly";
+    return count > 0 ? NULL : "list at least one status word under pended, rejected, acknowledged or partly";
 }
 
 enum sg_err ack_form_check(const struct ack_form *form, char *why, size_t why_size)
@@ -357,16 +358,16 @@ enum sg_err ack_form_check(const struct ack_form *form, char *why, size_t why_si
     for (size_t i = 0; fault == NULL && i < form->lines_count; i++) {
         unsigned has = 0;
         fault = pattern_check(form->lines[i], &has);
-        fault = fault == NULL && has == 0 && i > 0 ? "each line behind the first has a placeholder" : fault;
+        fault = fault == NULL && has == 0 && i > 0 ? "every line after the first needs a placeholder" : fault;
         fault =
-            fault == NULL && (has & 1u << BATCH) != 0 && i > 0 ? "{batch} stands in the first line" : fault;
+            fault == NULL && (has & 1u << BATCH) != 0 && i > 0 ? "{batch} must be in the first line" : fault;
         all |= has;
     }
     if (fault == NULL && (all & 1u << NAME) == 0 && (all & header) != header) {
-        fault = "lines: {name}, or {origin}, {date} and {modifier}, must say which file is meant";
+        fault = "lines: must identify the file with {name}, or with {origin}, {date} and {modifier}";
     }
     if (fault == NULL && (all & 1u << ANSWER) == 0) {
-        fault = "lines: {answer} must say what became of the file";
+        fault = "lines: must contain {answer}, the status of the file";
     }
     if (fault == NULL) {
         return SG_OK;

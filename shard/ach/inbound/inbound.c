@@ -141,16 +141,17 @@ static struct ach_fault line_fault(const struct ach_inbound *r)
 {
     if (r->size > ACH_RECORD_SIZE) {
         return (struct ach_fault){r->line, ACH_RECORD_SIZE + 1, ACH_RULE_LENGTH,
-                                  "more than 94 characters: a field may have been shifted"};
+                                  "the record is longer than 94 characters, so its fields may be shifted"};
     }
     bool is_of_entry = r->text[0] == '6' || r->text[0] == '7';
     if (is_of_entry && r->size < ACH_RECORD_SIZE && (r->strict & SLIP_LENGTH) != 0) {
         return (struct ach_fault){r->line, (unsigned)r->size + 1, ACH_RULE_LENGTH,
-                                  "fewer than 94 characters"};
+                                  "the record is shorter than 94 characters"};
     }
     for (unsigned i = 0; i < ACH_RECORD_SIZE; i++) {
         if (r->text[i] < ' ') {
-            return (struct ach_fault){r->line, i + 1, ACH_RULE_CHARACTERS, "a control character"};
+            return (struct ach_fault){r->line, i + 1, ACH_RULE_CHARACTERS,
+                                      "the record contains a control character"};
         }
     }
     return (struct ach_fault){.line = 0};
@@ -164,10 +165,11 @@ static bool file_header(struct ach_inbound *r, struct ach_item *out)
         r->creation = DAY_NONE;
     }
     if (is_due && r->has_no_ends && (r->strict & SLIP_LINE_END) != 0) {
-        return tell(r, out, ACH_RULE_LINE_END, 0, "the file has no line ends" ACH_INBOUND_HARMLESS);
+        return tell(r, out, ACH_RULE_LINE_END, 0, "the file has no line endings" ACH_INBOUND_HARMLESS);
     }
     return !is_due && tell(r, out, ACH_RULE_ORDER, 1,
-                           "a file begins before the one before it has ended: that may be cut off");
+                           "a new file header comes before the file control record, so the previous file may "
+                           "be truncated");
 }
 
 static bool batch_header(struct ach_inbound *r, struct ach_item *out)
@@ -182,15 +184,15 @@ static bool batch_header(struct ach_inbound *r, struct ach_item *out)
     r->is_skipped = IS(r->text, BH_SEC, "ADV");
     if (r->is_skipped) {
         return tell(r, out, ACH_RULE_ENTRY_CLASS, COLUMN(BH_SEC),
-                    "ADV batches have a layout of their own and are not read");
+                    "ADV batches are not supported and are skipped");
     }
     if (!DIGITS(r->text, BH_ODFI, &odfi)) {
         return tell(r, out, ACH_RULE_BATCH_HEADER, COLUMN(BH_ODFI),
-                    "the originating bank is not eight digits; the batch is read all the same");
+                    "the originating DFI is not eight digits; the batch is still processed");
     }
-    return !is_due && tell(r, out, ACH_RULE_ORDER, 1,
-                           "the batch before it has no control record, or the file no header: some of it may "
-                           "be missing");
+    return !is_due &&
+           tell(r, out, ACH_RULE_ORDER, 1,
+                "the previous batch control record or the file header is missing, so entries may be missing");
 }
 
 static bool batch_control(struct ach_inbound *r, struct ach_item *out)
@@ -202,11 +204,11 @@ static bool batch_control(struct ach_inbound *r, struct ach_item *out)
     r->place = ACH_IN_FILE;
     r->is_skipped = false;
     if (!is_due) {
-        return tell(r, out, ACH_RULE_ORDER, 1, "a batch control without a batch");
+        return tell(r, out, ACH_RULE_ORDER, 1, "a batch control record has no batch header");
     }
     return !is_right && !is_skipped &&
            tell(r, out, ACH_RULE_COUNT, COLUMN(BC_COUNT),
-                "the batch has another number of entries and addenda than this says: some may be missing");
+                "the entry/addenda count does not match the batch, so entries may be missing");
 }
 
 static bool file_control(struct ach_inbound *r, struct ach_item *out)
@@ -215,7 +217,7 @@ static bool file_control(struct ach_inbound *r, struct ach_item *out)
     bool is_filler = is_all(r->text, '9');
     r->place = ACH_BEHIND;
     if (is_filler) {
-        return tell(r, out, ACH_RULE_ORDER, 1, "filler, where the file control must come first");
+        return tell(r, out, ACH_RULE_ORDER, 1, "a filler record comes before the file control record");
     }
     return !is_due && tell(r, out, ACH_RULE_ORDER, 1, "the last batch has no control record");
 }
@@ -223,7 +225,7 @@ static bool file_control(struct ach_inbound *r, struct ach_item *out)
 static bool entry(struct ach_inbound *r, struct ach_item *out)
 {
     if (r->place != ACH_IN_BATCH) {
-        return tell(r, out, ACH_RULE_ORDER, 1, "an entry outside of a batch");
+        return tell(r, out, ACH_RULE_ORDER, 1, "an entry is outside a batch");
     }
     memcpy(r->entry, r->text, sizeof r->entry);
     r->entry_line = r->line;
@@ -246,7 +248,7 @@ static bool addenda(struct ach_inbound *r, struct ach_item *out)
     }
     if (is_inbound && r->addenda_line != 0 && r->fault.line == 0) {
         r->fault = (struct ach_fault){r->line, COLUMN(AD_CODE), ACH_RULE_ADDENDA,
-                                      "an entry comes back with one such addenda record, not two"};
+                                      "the entry has more than one return or NOC addenda record"};
     }
     if (is_inbound && r->addenda_line == 0) {
         memcpy(r->addenda, r->text, sizeof r->addenda);
@@ -261,8 +263,9 @@ static bool first_record(struct ach_inbound *r, struct ach_item *out)
     r->is_begun = true;
     r->is_other = memcmp(r->text, "101", 3) != 0;
     return r->is_other &&
-           tell(r, out, ACH_RULE_FILE_HEADER, 1,
-                "this is no NACHA file: one begins with a file header (it may be encrypted or compressed)");
+           tell(
+               r, out, ACH_RULE_FILE_HEADER, 1,
+               "this is not a NACHA file, because it has no file header (it may be encrypted or compressed)");
 }
 
 /* A header or control has had its effect, so that the entries behind it count. */
@@ -270,7 +273,7 @@ static bool is_short(const struct ach_inbound *r, struct ach_item *out)
 {
     return r->size < ACH_RECORD_SIZE && (r->strict & SLIP_LENGTH) != 0 &&
            tell(r, out, ACH_RULE_LENGTH, (unsigned)r->size + 1,
-                "fewer than 94 characters" ACH_INBOUND_HARMLESS);
+                "the record is shorter than 94 characters" ACH_INBOUND_HARMLESS);
 }
 
 /* The record that was taken. true: it is an item itself. */
@@ -310,7 +313,7 @@ static bool record(struct ach_inbound *r, struct ach_item *out)
         return file_control(r, out) || is_short(r, out);
     default: /* Of many such lines in a row the first one is told. */
         r->is_strange = true;
-        return !was_strange && tell(r, out, ACH_RULE_ORDER, 1, "a record is of type 1, 5, 6, 7, 8 or 9");
+        return !was_strange && tell(r, out, ACH_RULE_ORDER, 1, "the record type must be 1, 5, 6, 7, 8 or 9");
     }
 }
 
@@ -374,9 +377,10 @@ bool ach_inbound_next(struct ach_inbound *r, struct span *data, bool is_last, st
     }
     if (r->place == ACH_BEHIND) {
         (void)tell(r, out, ACH_RULE_BLOCKING, 0,
-                   "the last block is not filled up to ten records" ACH_INBOUND_HARMLESS);
+                   "the last block is not padded to ten records" ACH_INBOUND_HARMLESS);
     } else {
-        (void)tell(r, out, ACH_RULE_ORDER, 0, "the file ends without its control record: it may be cut off");
+        (void)tell(r, out, ACH_RULE_ORDER, 0,
+                   "the file control record is missing, so the file may be truncated");
     }
     out->line = out->bad_line = r->line + 1; /* Which is not there: no file has more lines than bytes. */
     return true;

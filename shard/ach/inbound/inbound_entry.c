@@ -72,7 +72,7 @@ static void entry_fields(struct ach_inbound *r, struct ach_item *out)
         .code = (unsigned)number(r, e, r->entry_line, ACH_ED_CODE, ACH_RULE_CODE,
                                  "the transaction code is not two digits"),
         .rdfi = (uint32_t)number(r, e, r->entry_line, ACH_ED_RDFI, ACH_RULE_CHARACTERS,
-                                 "the receiving bank is not eight digits"),
+                                 "the receiving DFI is not eight digits"),
         .amount = {(int64_t)number(r, e, r->entry_line, ACH_ED_AMOUNT, ACH_RULE_AMOUNT,
                                    "the amount is not ten digits")},
         .trace = number(r, e, r->entry_line, ACH_ED_TRACE, ACH_RULE_TRACE,
@@ -85,7 +85,7 @@ static void entry_fields(struct ach_inbound *r, struct ach_item *out)
         out->name = inbound_text(e, IS(r->header, BH_SEC, "CTX") ? ACH_CX_NAME : ACH_ED_NAME);
     }
     if (out->code < 20 || out->code > 59 || out->code % 10 == 0) {
-        fault(r, r->entry_line, ACH_ED_CODE, ACH_RULE_CODE, "this is no transaction code");
+        fault(r, r->entry_line, ACH_ED_CODE, ACH_RULE_CODE, "the transaction code is invalid");
     }
 }
 
@@ -113,10 +113,11 @@ static void addenda_fields(struct ach_inbound *r, struct ach_item *out)
     out->original_trace = number(r, a, r->addenda_line, ACH_AR_ORIGINAL_TRACE, ACH_RULE_TRACE,
                                  "the original trace number is not fifteen digits");
     out->original_rdfi = (uint32_t)number(r, a, r->addenda_line, ACH_AR_ORIGINAL_RDFI, ACH_RULE_CHARACTERS,
-                                          "the original receiving bank is not eight digits");
+                                          "the original receiving DFI is not eight digits");
     if (!reason_take(a + AR_REASON_AT, is_return)) {
         fault(r, r->addenda_line, ACH_AR_REASON, ACH_RULE_ADDENDA,
-              is_return ? "a return reason is R and two digits" : "a change code is C and two digits");
+              is_return ? "the return reason code must be R and two digits"
+                        : "the change code must be C and two digits");
         return;
     }
     out->reason = inbound_text(a, ACH_AR_REASON);
@@ -137,15 +138,15 @@ static void judge_slips(struct ach_inbound *r)
     bool has_addenda = r->addenda_line != 0;
     if ((r->strict & SLIP_CHECK_DIGIT) != 0 && !verify_routing_number(r->entry + ED_RDFI_AT)) {
         fault(r, r->entry_line, ACH_ED_CHECK, ACH_RULE_CHECK_DIGIT,
-              "the receiving bank's check digit is wrong");
+              "the receiving DFI's check digit is wrong");
     }
     if ((r->strict & SLIP_CHARACTERS) != 0 && has_addenda && r->addenda[AR_REASON_AT] >= 'a') {
-        fault(r, r->addenda_line, ACH_AR_REASON, ACH_RULE_CHARACTERS, "the code is in lower case");
+        fault(r, r->addenda_line, ACH_AR_REASON, ACH_RULE_CHARACTERS, "the code is lowercase");
     }
     if ((r->strict & SLIP_TRACE) != 0 && has_addenda &&
         memcmp(r->addenda + AR_TRACE_AT, r->entry + ED_TRACE_AT, ED_TRACE_SIZE) != 0) {
         fault(r, r->addenda_line, ACH_AR_TRACE, ACH_RULE_TRACE,
-              "the addenda's trace number is not its entry's");
+              "the addenda trace number does not match its entry");
     }
 }
 
@@ -159,7 +160,7 @@ void inbound_entry(struct ach_inbound *r, struct ach_item *out)
         out->kind = r->is_passed ? ITEM_PASSED : out->kind;
     } else if (out->code % 5 == 1) { /* x1, x6 */
         fault(r, r->entry_line, ACH_ED_CODE, ACH_RULE_ADDENDA,
-              "what comes back has an addenda record that says why: there is none");
+              "the return or NOC has no addenda record with a reason code");
     }
     if (r->fault.line != 0) {
         out->kind = ITEM_UNREADABLE;

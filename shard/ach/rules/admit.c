@@ -15,18 +15,18 @@ static void admit_to_shard(const struct settings *s, const struct transfer *t, s
 {
     /* What takes a payment back is about one that the bank has. */
     if (s->shard.retired && !transfer_is_answer(t)) {
-        rejection_add(
-            r, FIELD_ROUTING_NUMBER,
-            "routing_number: it is retired and takes no new payments (its key retired): send this one by "
-            "another routing number");
+        rejection_add(r, FIELD_ROUTING_NUMBER,
+                      "routing_number: this routing number is retired and accepts no new payments (setting "
+                      "retired). Use a different routing number");
     }
     if (sec_is_passed(t->sec) && t->dishonors == 0 && !s->shard.pass_foreign) {
-        rejection_add(r, FIELD_SEC, "sec: this routing number takes no %s (its key foreign_batches)",
+        rejection_add(r, FIELD_SEC, "sec: this routing number does not accept %s (setting foreign_batches)",
                       sec_name(t->sec));
     }
     if (t->trace_sequence != 0 && !s->shard.keep_traces) {
-        rejection_add(r, FIELD_TRACE_SEQUENCE,
-                      "trace_sequence: this routing number gives trace numbers anew (its key trace_numbers)");
+        rejection_add(
+            r, FIELD_TRACE_SEQUENCE,
+            "trace_sequence: this routing number assigns its own trace numbers (setting trace_numbers)");
     }
     if (s->level >= LEVEL_MICRO_ADMIT) {
         ach_micro_debit_check(t, r);
@@ -40,11 +40,12 @@ static void admit_to_shard(const struct settings *s, const struct transfer *t, s
 static void admit_from(const struct originator_settings *o, const struct transfer *t, struct rejection *r)
 {
     if (!is_allowed(o->secs, t->sec)) {
-        rejection_add(r, FIELD_SEC, "sec: originator " SPAN_FMT " may not send %s (its key sec)",
+        rejection_add(r, FIELD_SEC, "sec: originator " SPAN_FMT " is not allowed to send %s (setting sec)",
                       SPAN_ARG(o->name), sec_name(t->sec));
     }
     if (!is_allowed(o->sides, t->side)) {
-        rejection_add(r, FIELD_SIDE, "side: originator " SPAN_FMT " may not send a %s (its key sides)",
+        rejection_add(r, FIELD_SIDE,
+                      "side: originator " SPAN_FMT " is not allowed to send a %s (setting sides)",
                       SPAN_ARG(o->name), side_name(t->side));
     }
 }
@@ -57,11 +58,11 @@ static void admit_date(const struct shard_settings *s, const struct transfer *t,
         t->effective_date.n - today.n <= (int32_t)s->max_ahead_days) {
         return;
     }
-    rejection_add(
-        r, FIELD_EFFECTIVE_DATE,
-        "effective_date: further ahead than this routing number takes (max_ahead: %ud): today %s is the "
-        "last one; submit it later",
-        (unsigned)s->max_ahead_days, day_text((struct day){today.n + (int32_t)s->max_ahead_days}, last));
+    rejection_add(r, FIELD_EFFECTIVE_DATE,
+                  "effective_date: too far in the future (max_ahead: %ud). The latest date accepted today is "
+                  "%s. Submit the payment later",
+                  (unsigned)s->max_ahead_days,
+                  day_text((struct day){today.n + (int32_t)s->max_ahead_days}, last));
 }
 
 void ach_admit(const struct settings *s, const struct transfer *t, struct day today, struct rejection *r)

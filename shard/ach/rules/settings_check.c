@@ -29,17 +29,18 @@ static enum sg_err windows_check(const struct shard_settings *s, char *why, size
     for (size_t i = 0; i < s->windows_count; i++) {
         const struct window_settings *w = &s->windows[i];
         if (!is_plain_name(w->name, WINDOW_NAME_SIZE_MAX)) {
-            return text_fail(why, why_size, "windows: a name has 1 to 16 letters, digits, '-' or '_'");
+            return text_fail(why, why_size, "windows: a name must be 1 to 16 letters, digits, '-' or '_'");
         }
         if (w->close_minute < 0 || w->close_minute >= 1440 || w->upload_by_minute >= 1440) {
-            return text_fail(why, why_size, "windows: close_at and upload_by are times from 00:00 to 23:59");
+            return text_fail(why, why_size,
+                             "windows: close_at and upload_by must be times from 00:00 to 23:59");
         }
         for (size_t j = 0; j < i; j++) {
             if (span_eq(w->name, s->windows[j].name)) {
-                return text_fail(why, why_size, "windows: two have the same name");
+                return text_fail(why, why_size, "windows: two windows have the same name");
             }
             if (w->close_minute == s->windows[j].close_minute) {
-                return text_fail(why, why_size, "windows: two have the same close_at");
+                return text_fail(why, why_size, "windows: two windows have the same close_at");
             }
         }
     }
@@ -52,15 +53,16 @@ static enum sg_err windows_check(const struct shard_settings *s, char *why, size
 static enum sg_err limits_check(const struct shard_settings *s, char *why, size_t why_size)
 {
     if (s->max_lines < ACH_BLOCKING_FACTOR || s->max_lines > FILE_LINES_MAX) {
-        (void)snprintf(why, why_size, "limits.max_lines: from %d to %d", ACH_BLOCKING_FACTOR, FILE_LINES_MAX);
+        (void)snprintf(why, why_size, "limits.max_lines: must be from %d to %d", ACH_BLOCKING_FACTOR,
+                       FILE_LINES_MAX);
         return SG_INVALID;
     }
     if (s->max_file_cents.n < 1 || s->max_file_cents.n > FILE_CENTS_MAX) {
-        (void)snprintf(why, why_size, "limits.max_file_cents: from 1 to %lld", FILE_CENTS_MAX);
+        (void)snprintf(why, why_size, "limits.max_file_cents: must be from 1 to %lld", FILE_CENTS_MAX);
         return SG_INVALID;
     }
     if (s->same_day_max.n < 0 || s->same_day_max.n > AMOUNT_MAX_CENTS) {
-        (void)snprintf(why, why_size, "limits.same_day_max_cents: from 0 to %lld", AMOUNT_MAX_CENTS);
+        (void)snprintf(why, why_size, "limits.same_day_max_cents: must be from 0 to %lld", AMOUNT_MAX_CENTS);
         return SG_INVALID;
     }
     return SG_OK;
@@ -74,7 +76,7 @@ static enum sg_err offset_check(const struct originator_settings *o, char *why, 
     if (f->rdfi.n == 0) {
         (void)snprintf(
             why, why_size,
-            "balanced: originator %s has no offset: {rdfi, account, account_type} of its own account",
+            "balanced: originator %s has no offset account. Add offset: {rdfi, account, account_type}",
             span_cstr(o->name, name, sizeof name));
         return SG_INVALID;
     }
@@ -82,7 +84,7 @@ static enum sg_err offset_check(const struct originator_settings *o, char *why, 
         return text_fail(why, why_size, "offset.rdfi: the check digit is wrong");
     }
     if (f->account_type == ACCOUNT_NONE || f->account_type >= ACCOUNT_LOAN) {
-        return text_fail(why, why_size, "offset.account_type: checking, savings or ledger");
+        return text_fail(why, why_size, "offset.account_type: must be checking, savings or ledger");
     }
     return text_check_all(rules, 1, why, why_size);
 }
@@ -124,7 +126,7 @@ static enum sg_err named_check(const struct shard_settings *s, const char *key, 
         }
         if (k == s->originators_count) {
             char name[NAME_SIZE_MAX + 1];
-            (void)snprintf(why, why_size, "%s: %s is none of the shard's originators", key,
+            (void)snprintf(why, why_size, "%s: %s is not an originator of this shard", key,
                            span_cstr(named[i], name, sizeof name));
             return SG_INVALID;
         }
@@ -146,11 +148,10 @@ static enum sg_err exposure_check(const struct shard_settings *s, char *why, siz
             return text_fail(why, why_size, "exposure: a limit needs soft_cents, hard_cents or both");
         }
         if (e->soft.n != 0 && e->hard.n != 0 && e->soft.n >= e->hard.n) {
-            return text_fail(why, why_size,
-                             "exposure: soft_cents must be less than hard_cents, or nothing would be held");
+            return text_fail(why, why_size, "exposure: soft_cents must be less than hard_cents");
         }
         if (e->stream.n > 0 && stream_find(s, e->stream) == NULL) {
-            return text_fail(why, why_size, "exposure: stream: the shard has no stream of this name");
+            return text_fail(why, why_size, "exposure: stream: the shard has no stream with this name");
         }
         err = named_check(s, "exposure", e->originators, e->originators_count, why, why_size);
     }
@@ -171,7 +172,7 @@ static enum sg_err rules_check(const struct shard_settings *s, char *why, size_t
             return text_fail(
                 why, why_size,
                 "hold_when: a rule needs amount_over, days_past, first_payment, changed_account or "
-                "per_receiver_per_day; key hold is for all of an originator");
+                "per_receiver_per_day. To hold all payments of an originator, use the setting hold");
         }
     }
     return SG_OK;
@@ -183,11 +184,12 @@ static enum sg_err refuse_after_check(const struct shard_settings *s, uint32_t l
     for (size_t i = 0; i < s->refuse_after_count; i++) {
         if (ach_reason_at(s->refuse_after[i], level) == NULL &&
             ach_reason_at(s->refuse_after[i], LEVEL_MAX) != NULL) {
-            return text_fail(why, why_size,
-                             "refuse_after: R90 needs level 3: run 'shardgate upgrade finalize' first");
+            return text_fail(
+                why, why_size,
+                "refuse_after: R90 needs format version 3. Run 'shardgate upgrade finalize' first");
         }
         if (ach_reason_at(s->refuse_after[i], level) == NULL || s->refuse_after[i].p[0] != 'R') {
-            return text_fail(why, why_size, "refuse_after: codes of returns are expected, like R02");
+            return text_fail(why, why_size, "refuse_after: expected return codes, such as R02");
         }
     }
     return SG_OK;
@@ -221,13 +223,14 @@ static enum sg_err header_check(const struct settings *settings, char *why, size
     }
     if (s->odfi.n != 0 &&
         (s->odfi.n != BH_ODFI_SIZE || !text_is_digits(s->odfi) || text_is_blank_or_zero(s->odfi))) {
-        return text_fail(why, why_size, "odfi: eight digits, not all zeros, or left out");
+        return text_fail(why, why_size, "odfi: must be eight digits and not all zeros, or omitted");
     }
     if (s->origin.n != FH_ORIGIN_SIZE && (s->origin.n != FH_ORIGIN_SIZE - 1 || !text_is_digits(s->origin))) {
-        return text_fail(why, why_size, "origin: nine digits, or ten characters as the bank assigned them");
+        return text_fail(why, why_size,
+                         "origin: must be nine digits, or the ten characters that the bank assigned");
     }
     if (s->line_ends < LINE_ENDS_LF || s->line_ends > LINE_ENDS_NONE) {
-        return text_fail(why, why_size, "output.line_ends: lf, crlf or none");
+        return text_fail(why, why_size, "output.line_ends: must be lf, crlf or none");
     }
     if (s->balanced && settings->level < LEVEL_BALANCED) {
         return text_fail(why, why_size,
@@ -236,12 +239,13 @@ static enum sg_err header_check(const struct settings *settings, char *why, size
     }
     if (s->balanced && s->keep_traces) {
         return text_fail(why, why_size,
-                         "trace_numbers: keep leaves no numbers for the offsets of balanced: true");
+                         "trace_numbers: keep cannot be combined with balanced: true, because offset entries "
+                         "need trace numbers");
     }
     if (s->balanced && s->pass_foreign) {
-        return text_fail(
-            why, why_size,
-            "foreign_batches: pass: a batch that is passed on can't be balanced, as balanced: true wants");
+        return text_fail(why, why_size,
+                         "foreign_batches: pass cannot be combined with balanced: true, because pass-through "
+                         "batches cannot be balanced");
     }
     return text_check_all(rules, sizeof rules / sizeof *rules, why, why_size);
 }
@@ -267,7 +271,7 @@ static enum sg_err level_check(const struct settings *s, char *why, size_t why_s
         const char *reason;
     } others[] = {
         {has_headers(s), LEVEL_HEADERS, 1, "reference, settles_at, federal_agency and offset are"},
-        {s->calendar.exceptions_count > 0, LEVEL_TIMES, 4, "exceptions of windows in a calendar are"},
+        {s->calendar.exceptions_count > 0, LEVEL_TIMES, 4, "window exceptions in a calendar are"},
         {s->rdfi.unknown != RDFI_UNSET, LEVEL_TIMES, 6, "rdfi_directory is"},
         {has_limited_originator(s), LEVEL_TIMES, 7, "sec and sides of an originator are"},
         {s->hooks_count > 0, LEVEL_HOOKS, 17, "hooks are"},
@@ -277,15 +281,17 @@ static enum sg_err level_check(const struct settings *s, char *why, size_t why_s
     const struct key *key = settings_find_newer_key(s);
     for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
         if (others[i].is_used && s->level < others[i].since && key_is_outranked(key, others[i].rank)) {
-            (void)snprintf(why, why_size, "%s of level %u", others[i].reason, (unsigned)others[i].since);
+            (void)snprintf(why, why_size, "%s not available before format version %u", others[i].reason,
+                           (unsigned)others[i].since);
             return SG_INVALID;
         }
     }
     if (key == NULL) {
         return SG_OK;
     }
-    (void)snprintf(why, why_size, "%s%s of level %u", key->reason != NULL ? key->reason : key->name,
-                   key->reason != NULL ? "" : " is", (unsigned)key->since);
+    (void)snprintf(why, why_size, "%s%s not available before format version %u",
+                   key->reason != NULL ? key->reason : key->name, key->reason != NULL ? "" : " is",
+                   (unsigned)key->since);
     return SG_INVALID;
 }
 
@@ -306,7 +312,8 @@ static enum sg_err stream_windows_check(const struct shard_settings *s, char *wh
             k++;
         }
         if (k == s->streams_count) {
-            (void)snprintf(why, why_size, "streams: none has the window %s: give it to one, or take it out",
+            (void)snprintf(why, why_size,
+                           "streams: no stream uses window %s. Add the window to a stream, or remove it",
                            span_cstr(s->windows[i].name, name, sizeof name));
             return SG_INVALID;
         }
@@ -321,19 +328,21 @@ static enum sg_err stream_check(const struct shard_settings *s, size_t i, char *
     bool is_last = i + 1 == s->streams_count;
     char name[WINDOW_NAME_SIZE_MAX + 1];
     if (!is_plain_name(stream->name, STREAM_NAME_SIZE_MAX)) {
-        return text_fail(why, why_size, "a name has 1 to 32 letters, digits, '-' or '_'");
+        return text_fail(why, why_size, "a name must be 1 to 32 letters, digits, '-' or '_'");
     }
     if (stream_find(s, stream->name) != stream) {
-        return text_fail(why, why_size, "it is there twice");
+        return text_fail(why, why_size, "two streams have this name");
     }
     if (has_match(stream) == is_last) {
-        return text_fail(why, why_size,
-                         is_last ? "it is the last one, and takes what no other takes: leave its match out"
-                                 : "without match it takes all, and nothing is left for those behind it: "
-                                   "only the last one has none");
+        return text_fail(
+            why, why_size,
+            is_last
+                ? "the last stream takes all remaining payments. Remove its match"
+                : "only the last stream can omit match, because a stream without match takes all payments");
     }
     if (stream->stays && stream->endpoint.n > 0) {
-        return text_fail(why, why_size, "upload: never: its files go nowhere: leave its endpoint out");
+        return text_fail(why, why_size,
+                         "a stream with upload: never cannot have an endpoint. Remove its endpoint");
     }
     for (size_t w = 0; w < stream->windows_count; w++) {
         size_t k = 0;
@@ -371,7 +380,7 @@ static enum sg_err streams_check(const struct settings *settings, char *why, siz
         ways[i] = *settings;
         enum sg_err err = stream_check(s, i, text, sizeof text);
         if (err == SG_OK && !stream_take(&ways[i], s->streams[i].name)) {
-            err = text_fail(text, sizeof text, "it can't be found");
+            err = text_fail(text, sizeof text, "the stream cannot be found");
         }
         err = err == SG_OK ? header_check(&ways[i], text, sizeof text) : err;
         err = err == SG_OK ? level_check(&ways[i], text, sizeof text) : err;
@@ -379,8 +388,8 @@ static enum sg_err streams_check(const struct settings *settings, char *why, siz
         for (size_t k = 0; err == SG_OK && k < i; k++) {
             if (name_may_be_shared(&ways[k].shard, &ways[i].shard)) {
                 err = text_fail(text, sizeof text,
-                                "file_name: a file could have the name of one of another stream: begin each "
-                                "file_name with another word");
+                                "file_name: two streams could produce the same file name. Begin each "
+                                "file_name with a different word");
             }
         }
         if (err != SG_OK) {
@@ -399,17 +408,18 @@ static enum sg_err inbound_check(const struct settings *settings, char *why, siz
     for (size_t i = 0; i < s->inbound_count; i++) {
         const struct inbound_settings *d = &s->inbound[i];
         if (span_eq(d->dir, e->drop_dir) || span_eq(d->dir, e->staging_dir)) {
-            return text_fail(
-                why, why_size,
-                "inbound: dir: our own files go there: name the directory in which the bank lays "
-                "files for us");
+            return text_fail(why, why_size,
+                             "inbound: dir: this directory is used for outbound files. Use the directory "
+                             "where the bank puts files for you");
         }
         if (span_eq(d->dir, d->move_to)) {
-            return text_fail(why, why_size, "inbound: after: a file is moved to another directory than dir");
+            return text_fail(why, why_size,
+                             "inbound: after: files must be moved to a directory other than dir");
         }
         for (size_t k = 0; k < i; k++) {
             if (span_eq(d->dir, s->inbound[k].dir) && span_eq(d->match, s->inbound[k].match)) {
-                return text_fail(why, why_size, "inbound: two entries have the same dir and match: keep one");
+                return text_fail(why, why_size,
+                                 "inbound: two entries have the same dir and match. Remove one");
             }
         }
     }

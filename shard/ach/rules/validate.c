@@ -40,7 +40,7 @@ static bool is_shard_originator(const struct settings *s, struct span name)
 static void belongs_check(const struct settings *s, const struct transfer *t, struct rejection *r)
 {
     if (t->routing_number.n != s->shard.routing_number.n) {
-        rejection_add(r, FIELD_ROUTING_NUMBER, "routing_number: %09u is not this shard, %09u",
+        rejection_add(r, FIELD_ROUTING_NUMBER, "routing_number: %09u does not match this shard, %09u",
                       (unsigned)t->routing_number.n, (unsigned)s->shard.routing_number.n);
     }
     if (!is_shard_originator(s, t->originator)) {
@@ -64,29 +64,26 @@ static void entry_check(uint32_t level, const struct transfer *t, struct rejecti
     }
     if (ach_transaction_code(t) == 0 && !rejection_has(r, FIELD_SIDE)) {
         rejection_add(r, FIELD_ACCOUNT_TYPE,
-                      "account_type, side: there is no transaction code for this (a loan takes no debit "
-                      "prenote, nor one of "
-                      "zero dollars)");
+                      "account_type, side: no transaction code exists for this combination (a loan account "
+                      "takes no debit prenote or zero-dollar debit)");
     }
     if (t->account_type == ACCOUNT_LOAN && t->side == SIDE_DEBIT && !is_reversal && t->dishonors == 0) {
-        rejection_add(r, FIELD_ACCOUNT_TYPE, "account_type: a loan is debited by a REVERSAL only");
+        rejection_add(r, FIELD_ACCOUNT_TYPE, "account_type: only a REVERSAL can debit a loan account");
     }
     if (t->reverses.n > 0 && !is_reversal) {
-        rejection_add(r, FIELD_ENTRY_DESCRIPTION,
-                      "entry_description: a transfer with reverses needs REVERSAL");
+        rejection_add(r, FIELD_ENTRY_DESCRIPTION, "entry_description: must be REVERSAL when reverses is set");
     }
     bool may_be_zero =
         t->prenote || (level >= LEVEL_ZERO_DOLLAR && (!has_class(t) || sec_rules(t->sec)->is_business) &&
                        transfer_is_zero_dollar(t));
     if (t->amount.n < 0 || t->amount.n > AMOUNT_MAX_CENTS || may_be_zero != (t->amount.n == 0)) {
-        rejection_add(
-            r, FIELD_AMOUNT,
-            "amount: from 1 to 9999999999 cents; 0 for a prenote, and for remittance data of CCD and "
-            "CTX without money");
+        rejection_add(r, FIELD_AMOUNT,
+                      "amount: must be from 1 to 9999999999 cents ($99,999,999.99), or 0 for a prenote or a "
+                      "zero-dollar CCD or CTX entry with remittance data");
     }
     if (text_is_upper(t->entry_description, "ACCTVERIFY") && t->side == SIDE_CREDIT &&
         t->amount.n > MICRO_ENTRY_MAX_CENTS) {
-        rejection_add(r, FIELD_AMOUNT, "amount: a credit with ACCTVERIFY (micro-entry) is under one dollar");
+        rejection_add(r, FIELD_AMOUNT, "amount: a micro-entry credit (ACCTVERIFY) must be less than $1.00");
     }
     if (level >= LEVEL_MICRO_DEBIT && level < LEVEL_MICRO_ADMIT) {
         ach_micro_debit_check(t, r);
@@ -99,8 +96,8 @@ void ach_micro_debit_check(const struct transfer *t, struct rejection *r)
     if (text_is_upper(t->entry_description, "ACCTVERIFY") && t->side == SIDE_DEBIT &&
         t->amount.n > (int64_t)MICRO_CREDITS * MICRO_ENTRY_MAX_CENTS) {
         rejection_add(r, FIELD_AMOUNT,
-                      "amount: a debit with ACCTVERIFY takes back micro-entry credits, two of under one "
-                      "dollar each: at most 198 cents");
+                      "amount: a micro-entry debit (ACCTVERIFY) must be at most $1.98, because it offsets "
+                      "two credits of less than $1.00 each");
     }
 }
 
@@ -113,47 +110,52 @@ static void place_check(const struct sec_rules *k, const struct transfer *t, str
     if ((k->payment_type == SEC_MUST && !has_type) ||
         (t->payment_type != 0 && !(has_type && k->payment_type != SEC_NEVER))) {
         rejection_add(r, FIELD_PAYMENT_TYPE,
-                      "payment_type: R or S, required for WEB, possible for TEL, and for no other");
+                      "payment_type: must be R or S. It is required for WEB, optional for TEL, and not "
+                      "allowed otherwise");
     }
     if (k->payment_type != SEC_NEVER && t->discretionary.n > 0) {
         rejection_add(r, FIELD_DISCRETIONARY,
-                      "discretionary: for WEB and TEL its place holds the payment_type");
+                      "discretionary: not allowed for WEB and TEL, which use this field for payment_type");
     }
     if (t->cipher.n == 0 && has_serial != (k->check_serial_size > 0)) {
-        rejection_add(r, FIELD_CHECK_SERIAL, "check_serial: required for converted checks, and for no other");
+        rejection_add(r, FIELD_CHECK_SERIAL,
+                      "check_serial: required for converted checks, and not allowed otherwise");
     }
     if (has_serial && t->individual_id.n > 0 && k->check_serial_size > 0) {
-        rejection_add(r, FIELD_INDIVIDUAL_ID,
-                      "individual_id: for converted checks its place holds the check_serial");
+        rejection_add(
+            r, FIELD_INDIVIDUAL_ID,
+            "individual_id: not allowed for converted checks, which use this field for check_serial");
     }
     if (has_terminal != k->has_terminal && !rejection_has(r, FIELD_TERMINAL_STATE)) {
         rejection_add(r, FIELD_TERMINAL_CITY,
-                      "terminal_city, terminal_state: required for POP, and for no other");
+                      "terminal_city, terminal_state: required for POP, and not allowed otherwise");
     }
 }
 
 static void sec_check(const struct settings *s, const struct transfer *t, struct rejection *r)
 {
     if (!has_class(t) || sec_rules(t->sec)->level > s->level) {
-        rejection_add(r, FIELD_SEC, "sec: one of " SECS_TEXT " (those of checks from level 2 on)");
+        rejection_add(r, FIELD_SEC,
+                      "sec: must be one of " SECS_TEXT " (check entries need format version 2)");
         return;
     }
     const struct sec_rules *k = sec_rules(t->sec);
     bool is_reversal = text_is_upper(t->entry_description, "REVERSAL");
     if (t->addenda_count > sec_addenda_max(t->sec, s->level)) {
-        rejection_add(r, FIELD_ADDENDA, "addenda: %s takes at most %u", k->name,
+        rejection_add(r, FIELD_ADDENDA, "addenda: %s allows at most %u", k->name,
                       sec_addenda_max(t->sec, s->level));
     }
     if (k->is_debit && t->side == SIDE_CREDIT && !is_reversal) {
-        rejection_add(r, FIELD_SIDE, "side: a %s credit is a REVERSAL only", k->name);
+        rejection_add(r, FIELD_SIDE, "side: a %s credit is allowed only as a REVERSAL", k->name);
     }
     if (k->description != NULL && !is_reversal && !text_is_upper(t->entry_description, k->description)) {
-        rejection_add(r, FIELD_ENTRY_DESCRIPTION, "entry_description: that of %s is %s", k->name,
+        rejection_add(r, FIELD_ENTRY_DESCRIPTION, "entry_description: %s requires %s", k->name,
                       k->description);
     }
     if (t->amount.n > k->max_cents) {
-        rejection_add(r, FIELD_AMOUNT, "amount: %s takes at most %lld cents", k->name,
-                      (long long)k->max_cents);
+        char limit[DOLLARS_TEXT_SIZE];
+        rejection_add(r, FIELD_AMOUNT, "amount: %s allows at most %s", k->name,
+                      dollars_text((struct cents){k->max_cents}, limit));
     }
     place_check(k, t, r);
 }
@@ -166,7 +168,7 @@ static void account_check(struct span account, bool is_passed, struct rejection 
         n += account.p[i] != ' ' ? 1 : 0;
     }
     if (n < (is_passed ? 0 : 1) || n > ED_ACCOUNT_SIZE || !span_is_printable(account)) {
-        rejection_add(r, FIELD_ACCOUNT, "account: 1 to 17 printable characters, blanks not counted");
+        rejection_add(r, FIELD_ACCOUNT, "account: must be 1 to 17 printable characters, not counting spaces");
     }
 }
 
@@ -193,7 +195,7 @@ static void fields_check(const struct transfer *t, struct rejection *r)
     for (size_t i = 0; i < t->addenda_count; i++) {
         if (t->addenda[i].n > (is_passed ? ACH_RECORD_SIZE : AD_TEXT_SIZE) ||
             !span_is_printable(t->addenda[i])) {
-            rejection_add(r, FIELD_ADDENDA, "addenda: each has up to 80 printable ASCII characters");
+            rejection_add(r, FIELD_ADDENDA, "addenda: each must be at most 80 printable ASCII characters");
         }
     }
     if (is_clear) {
@@ -212,16 +214,19 @@ static void size_check(const struct settings *s, const struct transfer *t, struc
 {
     if (t->trace_sequence != 0 && s->shard.balanced) {
         rejection_add(r, FIELD_TRACE_SEQUENCE,
-                      "trace_sequence: a payment that keeps its trace number is in no balanced file");
+                      "trace_sequence: a payment in a balanced file cannot keep its trace number");
     }
     size_t lines = FRAME_LINES + 1 + t->addenda_count + (s->shard.balanced ? 1 : 0);
     size_t filled = (lines + ACH_BLOCKING_FACTOR - 1) / ACH_BLOCKING_FACTOR * ACH_BLOCKING_FACTOR;
     if (filled > s->shard.max_lines) {
-        rejection_add(r, FIELD_ADDENDA, "addenda: the file would have %zu lines, limits.max_lines is %u",
+        rejection_add(r, FIELD_ADDENDA, "addenda: the file would have %zu lines, but limits.max_lines is %u",
                       filled, (unsigned)s->shard.max_lines);
     }
     if (t->amount.n > s->shard.max_file_cents.n) {
-        rejection_add(r, FIELD_AMOUNT, "amount: over limits.max_file_cents of this routing number");
+        char limit[DOLLARS_TEXT_SIZE];
+        rejection_add(r, FIELD_AMOUNT,
+                      "amount: exceeds this routing number's file limit of %s (limits.max_file_cents)",
+                      dollars_text(s->shard.max_file_cents, limit));
     }
 }
 

@@ -27,7 +27,7 @@ static void file_header(struct ach_check *c, const uint8_t *r)
     }
     if (r[FH_DESTINATION_AT] == ' ' && !verify_routing_number(r + FH_DESTINATION_AT + 1)) {
         check_tell(c, ACH_RULE_CHECK_DIGIT, COLUMN(FH_DESTINATION) + 1,
-                   "the immediate destination is no routing number: its check digit is wrong");
+                   "the immediate destination is not a valid routing number: its check digit is wrong");
     }
     if (IS_NOTHING(r, FH_DESTINATION)) {
         check_tell(c, ACH_RULE_MANDATORY, COLUMN(FH_DESTINATION), "the immediate destination is missing");
@@ -37,10 +37,11 @@ static void file_header(struct ach_check *c, const uint8_t *r)
     }
     if (!verify_date(r + FH_DATE_AT, &c->creation)) {
         c->creation = DAY_NONE;
-        check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_DATE), "the creation date is not a day (YYMMDD)");
+        check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_DATE),
+                   "the creation date is not a valid date (YYMMDD)");
     }
     if (DIGITS(r, FH_TIME, &time) && (time / 100 > 23 || time % 100 > 59)) {
-        check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_TIME), "the creation time is not a time (HHMM)");
+        check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_TIME), "the creation time is not a valid time (HHMM)");
     }
     if (!((modifier >= 'A' && modifier <= 'Z') || (modifier >= '0' && modifier <= '9'))) {
         check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_MODIFIER),
@@ -57,7 +58,8 @@ static void differs(struct ach_check *c, enum ach_rule rule, unsigned column, co
                     uint64_t wrong, uint64_t right)
 {
     if (wrong != right) {
-        check_tell(c, rule, column, "%s is %" PRIu64 ", counted were %" PRIu64, what, wrong, right);
+        check_tell(c, rule, column, "%s is %" PRIu64 ", but the records add up to %" PRIu64, what, wrong,
+                   right);
     }
 }
 
@@ -73,16 +75,16 @@ static void file_control(struct ach_check *c, const uint8_t *r)
                 (c->records_count + ACH_BLOCKING_FACTOR - 1) / ACH_BLOCKING_FACTOR);
     }
     if (DIGITS(r, FC_COUNT, &n)) {
-        differs(c, ACH_RULE_COUNT, COLUMN(FC_COUNT), "the count of entries and addenda", n, c->total.records);
+        differs(c, ACH_RULE_COUNT, COLUMN(FC_COUNT), "the entry/addenda count", n, c->total.records);
     }
     if (DIGITS(r, FC_HASH, &n)) {
         differs(c, ACH_RULE_HASH, COLUMN(FC_HASH), "the entry hash", n, c->hash_sum % TEN_DIGITS);
     }
     if (DIGITS(r, FC_DEBIT, &n)) {
-        differs(c, ACH_RULE_TOTAL, COLUMN(FC_DEBIT), "the total of debits in cents", n, c->total.debit);
+        differs(c, ACH_RULE_TOTAL, COLUMN(FC_DEBIT), "the debit total in cents", n, c->total.debit);
     }
     if (DIGITS(r, FC_CREDIT, &n)) {
-        differs(c, ACH_RULE_TOTAL, COLUMN(FC_CREDIT), "the total of credits in cents", n, c->total.credit);
+        differs(c, ACH_RULE_TOTAL, COLUMN(FC_CREDIT), "the credit total in cents", n, c->total.credit);
     }
 }
 
@@ -93,7 +95,8 @@ static void filler(struct ach_check *c, const uint8_t *record)
 {
     for (unsigned i = 0; i < ACH_RECORD_SIZE; i++) {
         if (record[i] != '9') {
-            check_tell(c, ACH_RULE_ORDER, i + 1, "something else than nines follows the file control");
+            check_tell(c, ACH_RULE_ORDER, i + 1,
+                       "only filler records (all nines) can follow the file control record");
             return;
         }
     }
@@ -114,26 +117,26 @@ static void record_look(struct ach_check *c, const uint8_t *r)
     }
     switch (r[0]) {
     case '1':
-        expect(c, ACH_BEFORE, "a second file header: a file has one");
+        expect(c, ACH_BEFORE, "the file has a second file header");
         file_header(c, r);
         c->place = ACH_IN_FILE;
         return;
     case '5':
         expect(c, ACH_IN_FILE,
-               c->place == ACH_BEFORE ? "no file header before it"
-                                      : "the batch before it has no control record");
+               c->place == ACH_BEFORE ? "the file header is missing"
+                                      : "the previous batch has no control record");
         check_batch_header(c, r);
         c->place = ACH_IN_BATCH;
         return;
     case '6':
-        expect(c, ACH_IN_BATCH, "an entry outside of a batch");
+        expect(c, ACH_IN_BATCH, "an entry is outside a batch");
         check_entry(c, r);
         return;
     case '7':
         check_addenda(c, r);
         return;
     case '8':
-        expect(c, ACH_IN_BATCH, "a batch control without a batch");
+        expect(c, ACH_IN_BATCH, "a batch control record has no batch header");
         if (c->place == ACH_IN_BATCH) {
             check_batch_control(c, r);
             c->place = ACH_IN_FILE;
@@ -141,12 +144,13 @@ static void record_look(struct ach_check *c, const uint8_t *r)
         return;
     case '9':
         expect(c, ACH_IN_FILE,
-               c->place == ACH_BEFORE ? "no file header before it" : "the last batch has no control record");
+               c->place == ACH_BEFORE ? "the file header is missing"
+                                      : "the last batch has no control record");
         file_control(c, r);
         c->place = ACH_BEHIND;
         return;
     default:
-        check_tell(c, ACH_RULE_ORDER, 1, "a record is of type 1, 5, 6, 7, 8 or 9");
+        check_tell(c, ACH_RULE_ORDER, 1, "the record type must be 1, 5, 6, 7, 8 or 9");
         return;
     }
 }
@@ -170,10 +174,9 @@ static void first_record(struct ach_check *c, struct span record)
     if (c->is_other) {
         check_tell(
             c, ACH_RULE_ORDER, 1,
-            "this is no NACHA file: one begins with a file header, 94 characters of ASCII of which the "
-            "first are 101%s",
-            is_base64                        ? " (this is base64: 'base64 -d' decodes it)"
-            : span_is(start, "\xf1\xf0\xf1") ? " (this is EBCDIC: 'iconv -f IBM037 -t ASCII' converts it)"
+            "this is not a NACHA file: the first record must be 94 ASCII characters that begin with 101%s",
+            is_base64                        ? " (it is base64; decode it with 'base64 -d')"
+            : span_is(start, "\xf1\xf0\xf1") ? " (it is EBCDIC; convert it with 'iconv -f IBM037 -t ASCII')"
             : is_plain                       ? ""
                                              : " (it may be encrypted, compressed or saved as UTF-16)");
     }
@@ -188,15 +191,14 @@ static void tell_deviations(struct ach_check *c, const struct ach_line *line)
         const char *text;
     } findings[] = {
         {ACH_FORM_MARK, ACH_RULE_CHARACTERS, 1,
-         "a byte order mark (BOM) stands before the first record, where banks want a 1: save the file "
-         "without it, as plain ASCII"},
+         "the file begins with a byte order mark (BOM), which banks do not accept. Save it as plain ASCII"},
         {ACH_FORM_TRANSMISSION, ACH_RULE_ORDER, 1,
-         "a transmission header precedes the file header: only some banks take one"},
+         "a transmission header precedes the file header. Only some banks accept one"},
         {ACH_FORM_CR, ACH_RULE_LINE_END, ACH_RECORD_SIZE + 1,
-         "it ends with a carriage return alone: banks want LF or CRLF"},
+         "the line ends with a bare carriage return. Banks expect LF or CRLF"},
         {ACH_FORM_MIXED, ACH_RULE_LINE_END, ACH_RECORD_SIZE + 1,
-         "its line end is not that of the first line"},
-        {ACH_FORM_CTRL_Z, ACH_RULE_LENGTH, 0, "it ends with Ctrl-Z, the end-of-file character of DOS"},
+         "the line ending differs from that of the first line"},
+        {ACH_FORM_CTRL_Z, ACH_RULE_LENGTH, 0, "the file ends with Ctrl-Z, the DOS end-of-file character"},
     };
     for (size_t i = 0; i < sizeof findings / sizeof findings[0]; i++) {
         if ((line->deviations & findings[i].deviation) != 0) {
@@ -208,7 +210,7 @@ static void tell_deviations(struct ach_check *c, const struct ach_line *line)
 static void tell_length(struct ach_check *c, const struct ach_line *line)
 {
     char text[80];
-    (void)snprintf(text, sizeof text, "it has %" PRIu64 " characters, a record has %d", line->size,
+    (void)snprintf(text, sizeof text, "the record length is %" PRIu64 ", but must be %d", line->size,
                    ACH_RECORD_SIZE);
     if (line->record.n == 0 || line->record.n == ACH_RECORD_SIZE) {
         check_tell_harmless(c, ACH_RULE_LENGTH, 0, text);
@@ -224,7 +226,9 @@ static void tell_length(struct ach_check *c, const struct ach_line *line)
                    odd + 1);
     } else {
         check_tell(c, ACH_RULE_LENGTH, 0, "%s%s", text,
-                   c->place == ACH_BEHIND ? "; only lines of nines may follow the file control" : "");
+                   c->place == ACH_BEHIND
+                       ? "; only filler records (all nines) can follow the file control record"
+                       : "");
     }
     c->is_cut = true;
 }
@@ -302,9 +306,10 @@ void ach_check_end(struct ach_check *c)
     if (c->records_count == 0) {
         check_tell(c, ACH_RULE_ORDER, 0, "the file is empty");
     } else if (c->place != ACH_BEHIND) {
-        check_tell(c, ACH_RULE_ORDER, 0, "the file ends without a file control: it may be cut off");
+        check_tell(c, ACH_RULE_ORDER, 0, "the file control record is missing, so the file may be truncated");
     } else if (c->records_count % ACH_BLOCKING_FACTOR != 0) {
-        check_tell(c, ACH_RULE_BLOCKING, 0, "the last block of ten records lacks %u lines of nines",
+        check_tell(c, ACH_RULE_BLOCKING, 0,
+                   "the last block is not padded to ten records (filler records missing: %u)",
                    (unsigned)(ACH_BLOCKING_FACTOR - c->records_count % ACH_BLOCKING_FACTOR));
     }
 }

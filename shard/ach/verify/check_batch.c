@@ -24,29 +24,28 @@ static void batch_dates(struct ach_check *c, const uint8_t *r)
     char text[DAY_TEXT_SIZE];
     if (!verify_date(r + BH_EFFECTIVE_AT, &day)) {
         check_tell(c, ACH_RULE_EFFECTIVE, COLUMN(BH_EFFECTIVE),
-                   "the effective entry date is not a day (YYMMDD): the operator puts the next banking day");
+                   "the effective entry date is not a valid date (YYMMDD). The ACH operator will use the "
+                   "next banking day");
         return;
     }
     if (!is_banking_day(day)) {
         check_tell(c, ACH_RULE_EFFECTIVE, COLUMN(BH_EFFECTIVE),
-                   "the effective entry date %s is no banking day of the Federal Reserve",
-                   day_text(day, text));
+                   "the effective entry date %s is not a Federal Reserve banking day", day_text(day, text));
     }
     bool is_back =
         !verify_is_nothing(r + BH_SETTLEMENT_AT, BH_SETTLEMENT_SIZE); /* From a bank, long after. */
     if (!is_back && !day_is_none(from) && day.n < from.n) {
-        check_tell(
-            c, ACH_RULE_EFFECTIVE, COLUMN(BH_EFFECTIVE),
-            "the effective entry date %s has passed: what arrives in a same-day window settles the same day",
-            day_text(day, text));
+        check_tell(c, ACH_RULE_EFFECTIVE, COLUMN(BH_EFFECTIVE),
+                   "the effective entry date %s is in the past. The batch settles the same day if it arrives "
+                   "in a same-day window",
+                   day_text(day, text));
     }
     if (c->is_for_operator && !is_back && !day_is_none(from) &&
         day.n > last_effective(from, c->service_class).n) {
-        check_tell(
-            c, ACH_RULE_EFFECTIVE, COLUMN(BH_EFFECTIVE),
-            "the effective entry date %s is too far ahead: the operator returns the batch (R18), unless the "
-            "bank keeps it back",
-            day_text(day, text));
+        check_tell(c, ACH_RULE_EFFECTIVE, COLUMN(BH_EFFECTIVE),
+                   "the effective entry date %s is too far ahead. The ACH operator will return the batch "
+                   "(R18) unless the bank warehouses it",
+                   day_text(day, text));
     }
 }
 
@@ -65,10 +64,10 @@ static void batch_names(struct ach_check *c, const uint8_t *r)
     }
     const char *only = c->class == NULL || c->is_reversal ? NULL : c->class->description;
     if (only != NULL && !IS(r, BH_DESCRIPTION, only)) {
-        check_tell(c, ACH_RULE_BATCH_HEADER, COLUMN(BH_DESCRIPTION), "the entry description of %.3s is %s",
-                   c->class->code, only);
+        check_tell(c, ACH_RULE_BATCH_HEADER, COLUMN(BH_DESCRIPTION),
+                   "the entry description of %.3s must be %s", c->class->code, only);
     } else if (verify_is_in_wrong_case(r + BH_DESCRIPTION_AT)) {
-        const char *text = "the entry description has a meaning of its own and must be in upper case";
+        const char *text = "the entry description is a reserved word and must be uppercase";
         if (c->class != NULL && c->class->is_interpreted) { /* Its header is written anew. */
             check_tell_harmless(c, ACH_RULE_BATCH_HEADER, COLUMN(BH_DESCRIPTION), text);
         } else {
@@ -97,7 +96,7 @@ void check_batch_header(struct ach_check *c, const uint8_t *r)
                    "the service class is not 200, 220 or 225");
     }
     if (c->class == NULL) {
-        check_tell(c, ACH_RULE_ENTRY_CLASS, COLUMN(BH_SEC), "no standard entry class is called so");
+        check_tell(c, ACH_RULE_ENTRY_CLASS, COLUMN(BH_SEC), "the SEC code is unknown");
     }
     if (c->class == NULL || c->class->is_interpreted) {
         batch_names(c, r);
@@ -111,7 +110,7 @@ void check_batch_header(struct ach_check *c, const uint8_t *r)
     if (DIGITS(r, BH_NUMBER, &n)) {
         if (n <= c->batch_number) {
             check_tell(c, ACH_RULE_BATCH_NUMBER, COLUMN(BH_NUMBER),
-                       "the batch number does not ascend: the one before it is %" PRIu64, c->batch_number);
+                       "the batch number must be greater than the previous one, %" PRIu64, c->batch_number);
         }
         c->batch_number = n;
     }
@@ -123,7 +122,7 @@ static void same(struct ach_check *c, const uint8_t *r, unsigned at, unsigned he
                  const char *what)
 {
     if (memcmp(r + at, c->header + header_at, size) != 0) {
-        check_tell(c, ACH_RULE_CONTROL, at + 1, "the %s is not that of the batch header in line %" PRIu64,
+        check_tell(c, ACH_RULE_CONTROL, at + 1, "the %s does not match the batch header on line %" PRIu64,
                    what, c->header_line);
     }
 }
@@ -132,7 +131,8 @@ static void sum(struct ach_check *c, enum ach_rule rule, unsigned column, const 
                 uint64_t right)
 {
     if (wrong != right) {
-        check_tell(c, rule, column, "%s is %" PRIu64 ", its entries make %" PRIu64, what, wrong, right);
+        check_tell(c, rule, column, "%s is %" PRIu64 ", but the entries add up to %" PRIu64, what, wrong,
+                   right);
     }
 }
 
@@ -141,24 +141,24 @@ void check_batch_control(struct ach_check *c, const uint8_t *r)
     uint64_t n = 0;
     check_characters(c, ACH_BATCH_CONTROL, r);
     if (!c->has_forward && !c->has_inbound) {
-        check_tell(c, ACH_RULE_ORDER, 1, "a batch without entries");
+        check_tell(c, ACH_RULE_ORDER, 1, "the batch has no entries");
     }
     same(c, r, BC_SERVICE_CLASS_AT, BH_SERVICE_CLASS_AT, BC_SERVICE_CLASS_SIZE, "service class");
     same(c, r, BC_COMPANY_ID_AT, BH_COMPANY_ID_AT, BC_COMPANY_ID_SIZE, "company identification");
     same(c, r, BC_ODFI_AT, BH_ODFI_AT, BC_ODFI_SIZE, "originating DFI");
     same(c, r, BC_NUMBER_AT, BH_NUMBER_AT, BC_NUMBER_SIZE, "batch number");
     if (DIGITS(r, BC_COUNT, &n)) {
-        sum(c, ACH_RULE_COUNT, COLUMN(BC_COUNT), "the count of entries and addenda", n, c->batch.records);
+        sum(c, ACH_RULE_COUNT, COLUMN(BC_COUNT), "the entry/addenda count", n, c->batch.records);
     }
     if (DIGITS(r, BC_HASH, &n)) {
         sum(c, ACH_RULE_HASH, COLUMN(BC_HASH), "the entry hash", n, c->batch.hash % TEN_DIGITS);
         c->hash_sum += n;
     }
     if (DIGITS(r, BC_DEBIT, &n)) {
-        sum(c, ACH_RULE_TOTAL, COLUMN(BC_DEBIT), "the total of debits in cents", n, c->batch.debit);
+        sum(c, ACH_RULE_TOTAL, COLUMN(BC_DEBIT), "the debit total in cents", n, c->batch.debit);
     }
     if (DIGITS(r, BC_CREDIT, &n)) {
-        sum(c, ACH_RULE_TOTAL, COLUMN(BC_CREDIT), "the total of credits in cents", n, c->batch.credit);
+        sum(c, ACH_RULE_TOTAL, COLUMN(BC_CREDIT), "the credit total in cents", n, c->batch.credit);
     }
     c->total.records += c->batch.records;
     c->total.debit += c->batch.debit;

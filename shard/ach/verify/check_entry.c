@@ -50,21 +50,21 @@ static void code_look(struct ach_check *c, struct code code, unsigned number)
 {
     unsigned column = COLUMN(ED_CODE);
     if (!code.is_known) {
-        check_tell(c, ACH_RULE_CODE, column, "%02u is no transaction code", number);
+        check_tell(c, ACH_RULE_CODE, column, "%02u is not a valid transaction code", number);
         return;
     }
     if ((c->service_class == 220 && code.is_debit) || (c->service_class == 225 && !code.is_debit)) {
-        check_tell(c, ACH_RULE_SERVICE_CLASS, column, "a %s in a batch of service class %u",
+        check_tell(c, ACH_RULE_SERVICE_CLASS, column, "a %s is not allowed in a batch of service class %u",
                    code.is_debit ? "debit" : "credit", c->service_class);
     }
     if (code.is_inbound || c->class == NULL || !c->class->is_interpreted) {
         return;
     }
     if (code.is_loan_debit && !c->is_reversal) {
-        check_tell(c, ACH_RULE_CODE, column, "a loan account is debited by a REVERSAL only");
+        check_tell(c, ACH_RULE_CODE, column, "only a REVERSAL can debit a loan account");
     }
     if (code.is_zero && !c->class->is_business) {
-        check_tell(c, ACH_RULE_CODE, column, "a zero-dollar entry with remittance data is CCD or CTX");
+        check_tell(c, ACH_RULE_CODE, column, "a zero-dollar entry with remittance data must be CCD or CTX");
     }
 }
 
@@ -74,13 +74,13 @@ static void amount_look(struct ach_check *c, struct code code, uint64_t cents)
 {
     bool is_ruled = code.is_known && c->class != NULL && c->class->is_interpreted && !code.is_inbound;
     if (c->class != NULL && c->class->is_non_monetary && cents != 0) {
-        check_tell(c, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT), "the amount must be zero in a batch of class %.3s",
+        check_tell(c, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT), "the amount must be zero for SEC code %.3s",
                    c->class->code);
     }
     if (is_ruled && (code.is_prenote || code.is_zero) != (cents == 0)) {
         check_tell(c, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT), "%s",
-                   cents == 0 ? "an amount of zero is a prenote's or a zero-dollar entry's"
-                              : "a prenote or zero-dollar entry has an amount of zero");
+                   cents == 0 ? "only a prenote or zero-dollar entry can have an amount of zero"
+                              : "the amount of a prenote or zero-dollar entry must be zero");
     }
 }
 
@@ -98,22 +98,23 @@ static void receiver_look(struct ach_check *c, uint64_t line, const uint8_t *r)
         return;
     }
     if (class->is_debit && !code.is_debit && !c->is_reversal) {
-        (void)snprintf(text, sizeof text, "%.3s takes debits only, but for a REVERSAL", class->code);
+        (void)snprintf(text, sizeof text, "%.3s allows only debits, except in a REVERSAL", class->code);
         check_tell_at(c, line, ACH_RULE_CODE, COLUMN(ED_CODE), text);
     }
     if (class->max_cents != 0 && DIGITS(r, ED_AMOUNT, &cents) && cents > class->max_cents) {
-        (void)snprintf(text, sizeof text, "more than %.3s takes: at most %u.%02u", class->code,
-                       class->max_cents / 100, class->max_cents % 100);
+        char limit[DOLLARS_TEXT_SIZE];
+        (void)snprintf(text, sizeof text, "the amount exceeds the %.3s limit of %s", class->code,
+                       dollars_text((struct cents){class->max_cents}, limit));
         check_tell_at(c, line, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT), text);
     }
     if (!code.is_debit && IS(c->header, BH_DESCRIPTION, "ACCTVERIFY") && DIGITS(r, ED_AMOUNT, &cents) &&
         cents > MICRO_ENTRY_MAX_CENTS) {
         check_tell_at(c, line, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT),
-                      "a credit with ACCTVERIFY is under one dollar");
+                      "a micro-entry credit (ACCTVERIFY) must be less than $1.00");
     }
     if (class->has_serial &&
         (class->entry == ACH_ENTRY_POP ? IS_NOTHING(r, PO_SERIAL) : IS_NOTHING(r, ED_INDIVIDUAL_ID))) {
-        (void)snprintf(text, sizeof text, "%.3s needs the check's serial number", class->code);
+        (void)snprintf(text, sizeof text, "%.3s requires the check serial number", class->code);
         check_tell_at(c, line, ACH_RULE_MANDATORY, COLUMN(ED_INDIVIDUAL_ID), text);
     }
     if (class->entry == ACH_ENTRY_POP && (IS_NOTHING(r, PO_CITY) || IS_NOTHING(r, PO_STATE))) {
@@ -146,7 +147,7 @@ static void fields_look(struct ach_check *c, const uint8_t *r)
                    "the receiver's name is missing");
     }
     if (class->payment_type == ACH_TYPE_MUST && !is_type) {
-        check_tell(c, ACH_RULE_MANDATORY, COLUMN(ED_DISCRETIONARY), "the payment type of %.3s is R or S",
+        check_tell(c, ACH_RULE_MANDATORY, COLUMN(ED_DISCRETIONARY), "the payment type of %.3s must be R or S",
                    class->code);
     }
 }
@@ -158,7 +159,8 @@ static void trace_look(struct ach_check *c, const uint8_t *trace, bool is_inboun
                    "the trace number does not begin with the originating DFI of the batch");
     }
     if (c->has_trace && memcmp(trace, c->trace, ED_TRACE_SIZE) <= 0) {
-        check_tell(c, ACH_RULE_TRACE, COLUMN(ED_TRACE), "the trace number does not ascend within its batch");
+        check_tell(c, ACH_RULE_TRACE, COLUMN(ED_TRACE),
+                   "the trace number is not in ascending order within its batch");
     }
     c->has_trace = true;
     memcpy(c->trace, trace, ED_TRACE_SIZE);
@@ -171,12 +173,11 @@ static void direction_look(struct ach_check *c, bool is_inbound)
     if (!c->has_forward && !is_inbound &&
         !verify_is_nothing(c->header + BH_SETTLEMENT_AT, BH_SETTLEMENT_SIZE)) {
         check_tell_at(c, c->header_line, ACH_RULE_BATCH_HEADER, COLUMN(BH_SETTLEMENT),
-                      "the settlement date is the operator's to write: leave it blank");
+                      "the settlement date must be blank, because the ACH operator fills it in");
     }
     bool is_mixed = is_inbound ? c->has_forward : c->has_inbound;
     if (is_mixed && !(c->has_forward && c->has_inbound)) { /* Told once a batch. */
-        check_tell(c, ACH_RULE_CODE, COLUMN(ED_CODE),
-                   "returns or changes share a batch with forward entries");
+        check_tell(c, ACH_RULE_CODE, COLUMN(ED_CODE), "returns or NOCs share a batch with forward entries");
     }
     c->has_inbound |= is_inbound;
     c->has_forward |= !is_inbound;
@@ -193,7 +194,7 @@ void check_entry(struct ach_check *c, const uint8_t *r)
     code_look(c, code, (unsigned)number);
     if (code.is_known && !code.is_inbound && c->class != NULL && c->class->codes != NULL &&
         !is_listed(c->class->codes, r + ED_CODE_AT)) {
-        check_tell(c, ACH_RULE_CODE, COLUMN(ED_CODE), "class %.3s does not allow transaction code %02u",
+        check_tell(c, ACH_RULE_CODE, COLUMN(ED_CODE), "SEC code %.3s does not allow transaction code %02u",
                    c->class->code, (unsigned)number);
     }
     direction_look(c, code.is_inbound);
@@ -237,7 +238,7 @@ static void check_addenda_type(struct ach_check *c, const uint8_t *r)
     if (!is_inbound_entry(c->entry)) {
         if (!is_forward) {
             check_tell(c, ACH_RULE_ADDENDA, COLUMN(AD_CODE),
-                       "a forward entry of class %.3s does not allow this addenda type", c->class->code);
+                       "a forward %.3s entry does not allow this addenda type", c->class->code);
         }
     } else if (!is_reason && !(is_forward && !c->class->is_interpreted)) {
         check_tell(c, ACH_RULE_ADDENDA, COLUMN(AD_CODE),
@@ -251,7 +252,7 @@ void check_addenda(struct ach_check *c, const uint8_t *r)
     bool is_05 = IS(r, AD_CODE, "05");
     c->batch.records++;
     if (c->entry_line == 0) {
-        check_tell(c, ACH_RULE_ORDER, 1, "an addenda record that follows no entry");
+        check_tell(c, ACH_RULE_ORDER, 1, "an addenda record does not follow an entry");
         return;
     }
     c->addenda++;
@@ -266,11 +267,12 @@ void check_addenda(struct ach_check *c, const uint8_t *r)
     if ((is_return || IS(r, AD_CODE, "98")) &&
         (r[AR_REASON_AT] != (is_return ? 'R' : 'C') || !check_digits(r + AR_REASON_AT + 1, 2, &n))) {
         check_tell(c, ACH_RULE_ADDENDA, COLUMN(AR_REASON), "%s",
-                   is_return ? "a return reason is R and two digits" : "a change code is C and two digits");
+                   is_return ? "the return reason code must be R and two digits"
+                             : "the change code must be C and two digits");
     }
     if ((is_return || IS(r, AD_CODE, "98")) &&
         memcmp(r + AR_TRACE_AT, c->entry + ED_TRACE_AT, ED_TRACE_SIZE) != 0) {
-        check_tell(c, ACH_RULE_TRACE, COLUMN(AR_TRACE), "the addenda's trace number is not its entry's");
+        check_tell(c, ACH_RULE_TRACE, COLUMN(AR_TRACE), "the addenda trace number does not match its entry");
     }
     if (is_05 && DIGITS(r, AD_SEQUENCE, &n) && n != c->addenda) {
         check_tell(c, ACH_RULE_ADDENDA, COLUMN(AD_SEQUENCE), "the addenda sequence number is not %" PRIu64,
@@ -278,7 +280,7 @@ void check_addenda(struct ach_check *c, const uint8_t *r)
     }
     if (is_05 && memcmp(r + AD_ENTRY_AT, c->entry + ED_TRACE_AT + BH_ODFI_SIZE, AD_ENTRY_SIZE) != 0) {
         check_tell(c, ACH_RULE_ADDENDA, COLUMN(AD_ENTRY),
-                   "the entry detail sequence number is not the end of its entry's trace number");
+                   "the entry detail sequence number does not match the end of the entry's trace number");
     }
 }
 
@@ -302,24 +304,25 @@ void check_entry_end(struct ach_check *c, uint8_t next)
     bool is_bad_digit = !c->is_entry_cut && e[ED_ADDENDA_AT] > '1' && e[ED_ADDENDA_AT] <= '9';
     if (is_bad_digit || (c->addenda > 0) != (e[ED_ADDENDA_AT] == '1')) {
         check_tell_at(c, c->entry_line, ACH_RULE_ADDENDA, COLUMN(ED_ADDENDA),
-                      c->addenda > 0 ? "the addenda indicator is not 1, and addenda follow"
-                                     : "the addenda indicator is not 0, and no addenda follow");
+                      c->addenda > 0 ? "the addenda indicator must be 1, because addenda follow"
+                                     : "the addenda indicator must be 0, because no addenda follow");
     }
     bool is_ruled = c->class != NULL && c->class->is_interpreted && !c->has_inbound;
     if (is_ruled && c->addenda > c->class->addenda_max) {
-        (void)snprintf(text, sizeof text, "%" PRIu64 " addenda records: %.3s takes at most %" PRIu32,
-                       c->addenda, c->class->code, c->class->addenda_max);
+        (void)snprintf(text, sizeof text,
+                       "the addenda count is %" PRIu64 ", but %.3s allows at most %" PRIu32, c->addenda,
+                       c->class->code, c->class->addenda_max);
         check_tell_at(c, c->entry_line, ACH_RULE_ADDENDA, COLUMN(ED_ADDENDA), text);
     }
     if (is_ruled && c->class->is_business && c->addenda == 0 && DIGITS(e, ED_CODE, &told) &&
         code_of((unsigned)told).is_zero) {
         check_tell_at(c, c->entry_line, ACH_RULE_ADDENDA, COLUMN(ED_ADDENDA),
-                      "a zero-dollar entry without the remittance data that it is for");
+                      "a zero-dollar entry requires an addenda record with remittance data");
     }
     if (is_ruled && c->class->entry == ACH_ENTRY_CTX && DIGITS(e, CX_ADDENDA_COUNT, &told) &&
         told != c->addenda) {
         check_tell_at(c, c->entry_line, ACH_RULE_ADDENDA, COLUMN(CX_ADDENDA_COUNT),
-                      "the number of addenda records is not that of those that follow");
+                      "the number of addenda records does not match the records that follow");
     }
     c->entry_line = 0;
 }

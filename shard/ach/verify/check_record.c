@@ -75,9 +75,9 @@ void check_characters(struct ach_check *c, enum ach_record_kind kind, const uint
         for (unsigned k = 0; f->record == kind && !is_skipped && k < f->size; k++) {
             if (!fits(f, record[f->start - 1 + k])) {
                 check_tell(c, ACH_RULE_CHARACTERS, f->start + k, "%s",
-                           f->kind == ACH_NUMERIC ? "a field of digits holds something else"
+                           f->kind == ACH_NUMERIC ? "a numeric field contains a non-digit"
                            : f->kind == ACH_BLANK ? "a reserved field is not blank"
-                                                  : "a character that is not printable ASCII");
+                                                  : "a character is not printable ASCII");
                 break;
             }
         }

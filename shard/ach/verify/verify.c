@@ -49,16 +49,16 @@ static enum sg_err file_header(struct verifier *v)
         return verify_fail(v, "the priority code is not 01");
     }
     if (!is_destination(record + FH_DESTINATION_AT)) {
-        return verify_fail(v, "the immediate destination is not a blank and a routing number");
+        return verify_fail(v, "the immediate destination is not a space followed by a routing number");
     }
     if (!is_origin(record + FH_ORIGIN_AT)) {
-        return verify_fail(v, "the immediate origin is neither a blank and nine digits nor ten characters");
+        return verify_fail(v, "the immediate origin must be a space and nine digits, or ten characters");
     }
     if (!verify_date(record + FH_DATE_AT, &v->creation)) {
-        return verify_fail(v, "the creation date is not a date");
+        return verify_fail(v, "the creation date is not a valid date");
     }
     if (verify_number(record + FH_TIME_AT, 2) > 23 || verify_number(record + FH_TIME_AT + 2, 2) > 59) {
-        return verify_fail(v, "the creation time is not a time");
+        return verify_fail(v, "the creation time is not a valid time");
     }
     if (!((modifier >= 'A' && modifier <= 'Z') || (modifier >= '0' && modifier <= '9'))) {
         return verify_fail(v, "the file ID modifier is not A to Z or 0 to 9");
@@ -75,16 +75,16 @@ static enum sg_err batch_dates(struct verifier *v, const uint8_t *record)
 {
     struct day day;
     if (!verify_date(record + BH_EFFECTIVE_AT, &day)) {
-        return verify_fail(v, "the effective entry date is not a date");
+        return verify_fail(v, "the effective entry date is not a valid date");
     }
     if (day_weekday(day) == 0 || day_weekday(day) == 6) {
         return verify_fail(v, "the effective entry date is on a weekend");
     }
     if ((v->leave & VERIFY_HOLIDAYS) == 0 && verify_is_holiday(day)) {
-        return verify_fail(v, "the effective entry date is a holiday of the Federal Reserve");
+        return verify_fail(v, "the effective entry date is a Federal Reserve holiday");
     }
     if ((v->leave & VERIFY_LATE) == 0 && day.n < v->creation.n) {
-        return verify_fail(v, "the effective entry date lies before the day on which the file was made");
+        return verify_fail(v, "the effective entry date is before the file creation date");
     }
     return SG_OK;
 }
@@ -133,15 +133,14 @@ static enum sg_err batch_header(struct verifier *v)
         return verify_fail(v, "company name, company identification or entry description is blank or zeros");
     }
     if (verify_is_in_wrong_case(record + BH_DESCRIPTION_AT)) {
-        return verify_fail(v, "the entry description has a meaning of its own and must be in upper case");
+        return verify_fail(v, "the entry description is a reserved word and must be uppercase");
     }
     if (v->class == NULL || !(v->class->is_interpreted || is_passed)) {
-        return verify_fail(v,
-                           "the standard entry class is not one of " SECS_TEXT ", or one that is passed on");
+        return verify_fail(v, "the SEC code is not one of " SECS_TEXT ", or a pass-through code");
     }
     if (v->class->description != NULL && !v->is_reversal &&
         !IS(record, BH_DESCRIPTION, v->class->description)) {
-        return verify_fail(v, "the entry description is not the one that the entry class asks for");
+        return verify_fail(v, "the entry description is not the one that the SEC code requires");
     }
     if (record[BH_STATUS_AT] != '1' && record[BH_STATUS_AT] != '2') {
         return verify_fail(v, "the originator status is not 1 or 2");
@@ -150,7 +149,7 @@ static enum sg_err batch_header(struct verifier *v)
         return verify_fail(v, "the originating DFI is zero");
     }
     if (NUMBER(record, BH_NUMBER) != v->totals.batches) {
-        return verify_fail(v, "the batch number is not the next one");
+        return verify_fail(v, "the batch number is out of sequence");
     }
     return batch_dates(v, record);
 }
@@ -177,7 +176,7 @@ static enum sg_err batch_control(struct verifier *v)
     }
     if ((int64_t)NUMBER(record, BC_DEBIT) != v->batch.debit ||
         (int64_t)NUMBER(record, BC_CREDIT) != v->batch.credit) {
-        return verify_fail(v, "the totals of the batch are not those of its entries");
+        return verify_fail(v, "the batch totals do not match its entries");
     }
     v->totals.debit.n += v->batch.debit;
     v->totals.credit.n += v->batch.credit;
@@ -214,7 +213,7 @@ static enum sg_err file_control(struct verifier *v)
     }
     if ((int64_t)NUMBER(record, FC_DEBIT) != t->debit.n ||
         (int64_t)NUMBER(record, FC_CREDIT) != t->credit.n) {
-        return verify_fail(v, "the totals of the file are not those of its batches");
+        return verify_fail(v, "the file totals do not match its batches");
     }
     return SG_OK;
 }
@@ -227,13 +226,13 @@ static enum sg_err filler(struct verifier *v)
         return SG_OK;
     }
     if (v->lines_count % ACH_BLOCKING_FACTOR != 0 || count >= ACH_BLOCKING_FACTOR) {
-        return verify_fail(v, "the file does not end with its block of ten records");
+        return verify_fail(v, "the file is not padded to a block of ten records");
     }
     for (; v->line < v->lines_count; v->line++) {
         const uint8_t *record = v->file.p + v->line * v->stride;
         for (size_t i = 0; i < ACH_RECORD_SIZE; i++) {
             if (record[i] != '9') {
-                return verify_fail(v, "something else than filler follows this record");
+                return verify_fail(v, "only filler records can follow this record");
             }
         }
     }
@@ -286,7 +285,7 @@ enum sg_err ach_verify(struct span file, unsigned leave, struct ach_totals *foun
     if (err == SG_OK) {
         err = whole(&v);
     } else {
-        (void)snprintf(why, why_size, "the file is not in base64");
+        (void)snprintf(why, why_size, "the file is not valid base64");
     }
     if (err == SG_OK) {
         *found = v.totals;

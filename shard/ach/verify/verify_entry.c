@@ -73,19 +73,19 @@ static bool is_offset(const struct verifier *v, const uint8_t *record)
 static const char *code_fault(const struct verifier *v, uint8_t code, bool has_addenda, bool is_own)
 {
     if (code == 0) {
-        return "the transaction code is not one of a forward entry";
+        return "the transaction code is not valid for a forward entry";
     }
     if (v->service_class == 220 && (code & CODE_DEBIT) != 0) {
-        return "a debit in a batch of service class 220";
+        return "a debit is not allowed in a batch of service class 220";
     }
     if (v->service_class == 225 && (code & CODE_CREDIT) != 0) {
-        return "a credit in a batch of service class 225";
+        return "a credit is not allowed in a batch of service class 225";
     }
     if ((code & CODE_REVERSAL) != 0 && !v->is_reversal) {
-        return "a loan is debited by a REVERSAL only";
+        return "only a REVERSAL can debit a loan account";
     }
     if ((code & CODE_CREDIT) != 0 && v->class->is_debit && !v->is_reversal && !is_own) {
-        return "a credit of an entry class for debits is a REVERSAL only";
+        return "this SEC code allows a credit only as a REVERSAL";
     }
     if ((code & CODE_ZERO) != 0 && !(v->class->is_business && has_addenda)) {
         return "a zero-dollar code needs CCD or CTX and an addenda record";
@@ -128,16 +128,16 @@ static enum sg_err entry_fields(struct verifier *v, const uint8_t *record, bool 
         return verify_fail(v, "the check digit of the receiving DFI is wrong");
     }
     if (!is_account(record + ED_ACCOUNT_AT)) {
-        return verify_fail(v, "the account number is blank, not left justified, or has blanks inside");
+        return verify_fail(v, "the account number is blank, not left justified, or contains spaces");
     }
     if (!v->class->may_lack_name && (is_ctx ? IS_NOTHING(record, CX_NAME) : IS_NOTHING(record, ED_NAME))) {
         return verify_fail(v, "the receiver's name is blank or zeros");
     }
     if (v->class->has_serial && !is_own && !has_serial(v, record)) {
-        return verify_fail(v, "the check's serial number, or the place of its terminal, is missing");
+        return verify_fail(v, "the check serial number or the terminal location is missing");
     }
     if (!is_payment_type(v, record + ED_DISCRETIONARY_AT)) {
-        return verify_fail(v, "the payment type is not R or S (TEL: or blank)");
+        return verify_fail(v, "the payment type is not R or S (or blank for TEL)");
     }
     if (record[ED_ADDENDA_AT] > '1') {
         return verify_fail(v, "the addenda indicator is not 0 or 1");
@@ -163,7 +163,7 @@ static enum sg_err entry_trace(struct verifier *v, const uint8_t *trace, bool is
     }
     if ((*first != NULL && !is_behind(trace, *last)) ||
         (is_own && (v->trace == NULL || !is_behind(trace, v->trace)))) {
-        return verify_fail(v, "the trace number does not ascend");
+        return verify_fail(v, "the trace number is not in ascending order");
     }
     *first = *first == NULL ? trace : *first;
     *last = trace;
@@ -182,7 +182,7 @@ static enum sg_err entry_amount(struct verifier *v, const uint8_t *record, bool 
         return verify_fail(v, "the amount must be zero for a prenote or zero-dollar entry, and only then");
     }
     if (v->class->max_cents != 0 && !is_own && cents > v->class->max_cents) {
-        return verify_fail(v, "the amount is more than the entry class takes");
+        return verify_fail(v, "the amount exceeds the limit for this SEC code");
     }
     if (FAULT_BUG("stricter-check") && !is_own && cents % 100 == 99) {
         return verify_fail(v, "a rule that nobody has asked at the door");
@@ -206,20 +206,20 @@ static enum sg_err entry_addenda(struct verifier *v, const uint8_t *entry)
         }
         count++;
         if (!IS(record, AD_CODE, "05") || count > v->class->addenda_max) {
-            return verify_fail(v, "this entry class does not take this addenda record");
+            return verify_fail(v, "this SEC code does not allow this addenda record");
         }
         if (NUMBER(record, AD_SEQUENCE) != count) {
-            return verify_fail(v, "the addenda sequence number is not the next one");
+            return verify_fail(v, "the addenda sequence number is out of sequence");
         }
         if (memcmp(record + AD_ENTRY_AT, entry + ED_TRACE_AT + BH_ODFI_SIZE, AD_ENTRY_SIZE) != 0) {
             return verify_fail(v, "the addenda does not carry its entry's sequence number");
         }
     }
     if ((count > 0) != (entry[ED_ADDENDA_AT] == '1')) {
-        return verify_fail(v, "the addenda indicator of the entry does not tell what follows it");
+        return verify_fail(v, "the addenda indicator does not match the records that follow");
     }
     if (v->class->entry == ACH_ENTRY_CTX && NUMBER(entry, CX_ADDENDA_COUNT) != count) {
-        return verify_fail(v, "the number of addenda in the entry is not theirs");
+        return verify_fail(v, "the entry's number of addenda records does not match the records that follow");
     }
     v->batch.records += count;
     v->totals.addenda += (uint32_t)count;
@@ -241,7 +241,7 @@ static enum sg_err passed_entry(struct verifier *v)
         (v->service_class == 220 && (code & CODE_DEBIT) != 0) ||
         (v->service_class == 225 && (code & CODE_CREDIT) != 0)) {
         return verify_fail(
-            v, "the receiving DFI or the transaction code is none of a forward entry in this batch");
+            v, "the receiving DFI or transaction code is not valid for a forward entry in this batch");
     }
     enum sg_err err = entry_trace(v, record + ED_TRACE_AT, false);
     for (; err == SG_OK && verify_peek(v) == '7'; count++) {
@@ -254,7 +254,7 @@ static enum sg_err passed_entry(struct verifier *v)
         }
     }
     if (err == SG_OK && (count > 0) != (record[ED_ADDENDA_AT] == '1')) {
-        return verify_fail(v, "the addenda indicator of the entry does not tell what follows it");
+        return verify_fail(v, "the addenda indicator does not match the records that follow");
     }
     v->batch.debit += (code & CODE_DEBIT) != 0 ? cents : 0;
     v->batch.credit += (code & CODE_CREDIT) != 0 ? cents : 0;
@@ -273,13 +273,13 @@ static enum sg_err returned_addenda(struct verifier *v, const uint8_t *entry)
     bool is_known = false;
     if (record == NULL || entry[ED_ADDENDA_AT] != '1' || verify_peek(v) == '7') {
         return verify_fail(
-            v, "the transaction code is that of a return, which has one addenda record, of a dishonored one");
+            v, "an entry with a return transaction code needs exactly one dishonored return addenda record");
     }
     for (size_t i = 0; i + AG_REASON_SIZE < sizeof reasons; i += AG_REASON_SIZE) {
         is_known = is_known || memcmp(record + AG_REASON_AT, reasons + i, AG_REASON_SIZE) == 0;
     }
     if (!is_known || !IS(record, AG_CODE, "99")) {
-        return verify_fail(v, "the reason is none for which our bank dishonors a return, or contests that");
+        return verify_fail(v, "the reason code is not valid for a dishonored or contested return");
     }
     if (memcmp(record + AG_TRACE_AT, entry + ED_TRACE_AT, ED_TRACE_SIZE) != 0 ||
         NUMBER(record, AG_ORIGINAL_TRACE) == 0 || NUMBER(record, AG_RETURN_TRACE) == 0) {

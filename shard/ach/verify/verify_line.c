@@ -49,11 +49,12 @@ enum sg_err verify_lines_init(struct verifier *v)
         const uint8_t *end = file.p + i * v->stride + ACH_RECORD_SIZE;
         v->line = i + 1;
         if (end[v->stride - ACH_RECORD_SIZE - 1] != '\n' || (is_crlf && end[0] != '\r')) {
-            return verify_fail(v, "not exactly 94 characters and the line end of the first record");
+            return verify_fail(v, "the record is not exactly 94 characters, or its line ending differs from "
+                                  "the first record's");
         }
     }
     if (file.n == 0 || file.n % v->stride != 0) {
-        return verify_fail(v, "the file does not end with a whole record and its line end");
+        return verify_fail(v, "the file does not end with a complete record and line ending");
     }
     v->line = 0;
     return SG_OK;
@@ -64,12 +65,12 @@ const uint8_t *verify_take(struct verifier *v, enum ach_record_kind kind, uint8_
     uint8_t found = verify_peek(v);
     v->line++;
     if (found != type) {
-        (void)snprintf(v->why, v->why_size, "line %zu: a record of type %c is wanted here", v->line, type);
+        (void)snprintf(v->why, v->why_size, "line %zu: expected a record of type %c", v->line, type);
         return NULL;
     }
     const uint8_t *record = v->file.p + (v->line - 1) * v->stride;
     if (!verify_is_in_bounds(&v->bounds[kind], record)) {
-        (void)verify_fail(v, "a character that its field does not take");
+        (void)verify_fail(v, "a field contains an invalid character");
         return NULL;
     }
     return record;

@@ -2,10 +2,9 @@
 
 static void tell_content(struct http_visit *v)
 {
-    http_fail(
-        v, SG_UNSUPPORTED,
-        "a file that was taken in is kept as its payments: GET /v1/transfers/ABA/FILE.ach-1 shows the first "
-        "one, and GET /v1/files/ABA/F/bytes the file that they went into");
+    http_fail(v, SG_UNSUPPORTED,
+              "a submitted file is stored as individual payments. GET /v1/transfers/ABA/FILE.ach-1 shows the "
+              "first one, and GET /v1/files/ABA/F/bytes returns the outbound file that contains them");
 }
 
 #define FILE_PATH "/shards/{key}/files/{file}"

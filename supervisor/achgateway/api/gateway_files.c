@@ -46,7 +46,7 @@ static void refuse(struct http_visit *v, struct http_taking *t)
     n += snprintf(error + n, sizeof error - (size_t)n, "%.300s", text == NULL ? "" : text);
     if (more > 0) {
         (void)snprintf(error + n, sizeof error - (size_t)n,
-                       "; and %zu more: 'shardgate ach check FILE' tells them", more);
+                       "; and %zu more. Run 'shardgate ach check FILE' to see all", more);
     }
     give_error(v, 400, error);
 }
@@ -64,12 +64,12 @@ static void look(struct http_visit *v, struct http_taking *t, const struct setti
     for (size_t i = 0; i < t->intake.count; i++) {
         const struct stream_settings *stream = stream_of(s, SPAN_NONE, &t->intake.transfers[i]);
         if (stream == NULL || !span_is(stream->name, h->shard.stream)) {
-            (void)snprintf(
-                why, sizeof why,
-                "this payment goes with stream %.*s, and %s is stream %s: hand it in under another "
-                "shard key",
-                stream == NULL ? 4 : (int)stream->name.n,
-                stream == NULL ? "none" : (const char *)stream->name.p, h->shard.name, h->shard.stream);
+            (void)snprintf(why, sizeof why,
+                           "this payment belongs to stream %.*s, but %s maps to stream %s. Submit it under a "
+                           "different shard key",
+                           stream == NULL ? 4 : (int)stream->name.n,
+                           stream == NULL ? "none" : (const char *)stream->name.p, h->shard.name,
+                           h->shard.stream);
             http_taking_find(t, t->intake.lines[i], 0, ACH_RULE_PAYMENT, why);
             return;
         }
@@ -118,7 +118,7 @@ static void finish(struct http_visit *v, struct http_taking *t)
     }
     if (rows[i].status != 200) {
         unsigned status = rejected != NULL ? 409 : rows[i].status;
-        const char *again = status == 503 ? ": send the same file again" : "";
+        const char *again = status == 503 ? ". Send the same file again" : "";
         (void)span_cstr(told->reason, error, sizeof error);
         size_t n = strlen(error);
         (void)snprintf(error + n, sizeof error - n, "%s%s%s", n == 0 ? "" : "; ", outcome, again);
@@ -172,9 +172,7 @@ void http_gateway_submit(struct http_visit *v)
     struct bytes text = BYTES_NONE;
 
     if (!gateway_find(c, http_gateway_part(v, "key"), &h->shard)) {
-        give_error(
-            v, 404,
-            "no shard is mapped to this shard key: name it under achgateway in the files of the nodes");
+        give_error(v, 404, "no shard is mapped to this shard key. Add it under achgateway in the node files");
         return;
     }
     if (!text_of(v, &text)) {
@@ -215,7 +213,7 @@ static void on_cancelled(struct http_visit *v, const struct reply *r, size_t num
 static void cancel_next(struct http_visit *v, struct taken_back *b)
 {
     struct request_arg args[] = {{.name = span_str("id")},
-                                 {span_str("reason"), span_str("its file was cancelled")}};
+                                 {span_str("reason"), span_str("its file was canceled")}};
     args[0].value =
         span_str(arena_printf(&v->arena, "%.*s.ach-%zu", (int)b->file.n, (const char *)b->file.p, b->next));
     const struct request r = {
@@ -266,7 +264,7 @@ static void on_cancelled(struct http_visit *v, const struct reply *r, size_t num
         return;
     }
     if (b->err != SG_OK) {
-        http_fail(v, b->err, "not all payments of the file are known to be cancelled: cancel it again");
+        http_fail(v, b->err, "some payments in the file may not be canceled. Cancel the file again");
     } else {
         give_cancelled(v, !b->is_late);
     }

@@ -163,11 +163,10 @@ void http_gateway_map(struct http_visit *v)
         struct bytes nothing = BYTES_NONE;
         http_give(v, 201, "application/json", &nothing);
     } else if (is_right) {
-        http_fail(
-            v, SG_INVALID,
-            "shard keys are mapped in the files of the nodes: achgateway: {mappings: {KEY: SHARD}}, where "
-            "KEY may have a *");
+        http_fail(v, SG_INVALID,
+                  "shard keys are mapped in the node files, as achgateway: {mappings: {KEY: SHARD}}. KEY can "
+                  "contain the wildcard *");
     } else {
-        http_fail(v, SG_INVALID, "an object with shardKey and shardName is expected");
+        http_fail(v, SG_INVALID, "expected an object with shardKey and shardName");
     }
 }

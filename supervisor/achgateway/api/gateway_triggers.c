@@ -120,7 +120,7 @@ static void on_webhooks(struct http_visit *v, const struct reply *r, size_t numb
     if (a->told_count == 0) {
         http_fail(
             v, SG_NOTFOUND,
-            "no program hears of files here: a hook with 'form: achgateway' names one (docs/webhooks.md)");
+            "no webhook receives inbound files. Add a hook with 'form: achgateway' (see docs/webhooks.md)");
         return;
     }
     give_end(v, a);
@@ -147,7 +147,7 @@ void http_gateway_tell(struct http_visit *v)
     struct gateway_shard shard;
     struct asking *a = arena_alloc(&v->arena, sizeof *a);
     if (!gateway_shard(http_options_of(v)->gateway, http_gateway_part(v, "key"), &shard)) {
-        http_fail(v, SG_NOTFOUND, "there is no shard of this name");
+        http_fail(v, SG_NOTFOUND, "there is no shard with this name");
         return;
     }
     *a = (struct asking){.routing_number = shard.routing_number};
@@ -192,8 +192,8 @@ static void on_closed(struct http_visit *v, const struct reply *r, size_t number
     json_t *o = r->err == SG_OK ? json_loadb((const char *)r->json.p, r->json.n, 0, NULL) : NULL;
     bool waits = json_is_string(json_object_get(o, "proposal"));
     struct span error = r->err != SG_OK ? r->text
-                        : waits ? span_str("nothing is closed yet: a second person must approve it, see "
-                                           "'shardgate proposals list'")
+                        : waits ? span_str("the cutoff has not run yet, because a second person must approve "
+                                           "it. See 'shardgate proposals list'")
                                 : SPAN_NONE;
     error = r->err != SG_OK && error.n == 0 ? span_str(sg_err_text(r->err)) : error;
     for (size_t i = 0; i < c->count; i++) {
@@ -249,7 +249,7 @@ void http_gateway_close(struct http_visit *v)
     v->release = release;
     if (count == 0 || count > GATEWAY_SHARDS_MAX) {
         json_decref(o);
-        http_fail(v, SG_INVALID, "an object with shardNames is expected, a list of 1 to %d names",
+        http_fail(v, SG_INVALID, "expected an object with shardNames, a list of 1 to %d names",
                   GATEWAY_SHARDS_MAX);
         return;
     }

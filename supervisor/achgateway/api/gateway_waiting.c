@@ -88,8 +88,8 @@ static void on_page(struct http_visit *v, const struct reply *r, size_t number)
     json_decref(document);
     if (json_object_size(w->files) > GATEWAY_WAITING_MAX || http_now_ms(v) >= w->until_ms) {
         http_fail(v, SG_TOOBIG,
-                  "too many payments wait to be gone through: GET /v1/transfers/ABA?state=pending "
-                  "lists them in pages");
+                  "too many payments are pending to list here. Page through them with GET "
+                  "/v1/transfers/ABA?state=pending");
     } else if (w->state < sizeof states / sizeof states[0]) {
         ask_page(v, w);
     } else {
@@ -108,6 +108,6 @@ void http_gateway_waiting(struct http_visit *v)
     if (gateway_shard(http_options_of(v)->gateway, http_gateway_part(v, "key"), &w->shard)) {
         ask_page(v, w);
     } else {
-        http_fail(v, SG_NOTFOUND, "there is no shard of this name");
+        http_fail(v, SG_NOTFOUND, "there is no shard with this name");
     }
 }

@@ -8,7 +8,7 @@
 
 /* What a person must fill in: longer than its key may be, or no routing number, so that it is refused until then. */
 #define IN_SECRETS " # in secrets_dir\n"
-#define FILL_IN "\"FILL IN: what the bank has said\""
+#define FILL_IN "\"FILL IN: the value that the bank gave you\""
 
 static struct span text_of(const struct yaml_node *map, const char *key)
 {
@@ -81,12 +81,11 @@ static void put_server(struct bytes *out, const struct yaml_node *agent, const s
     if (is_sftp && host_key.n > 0) {
         put(out, "    host_keys: [", host_key, "]\n");
     } else if (is_sftp) {
-        bytes_printf(out,
-                     "    host_keys: [] # 'shardgate endpoints learn-host-key' shows what the server has\n");
+        bytes_printf(out, "    host_keys: [] # get them with 'shardgate endpoints learn-host-key'\n");
     } else if (ca.n > 0) {
         put_with(out, "    ca: ", id, ".pem", IN_SECRETS);
     } else {
-        bytes_printf(out, "    insecure: true # FTP goes in clear: ask the bank for ftps or sftp\n");
+        bytes_printf(out, "    insecure: true # FTP is unencrypted: ask the bank for FTPS or SFTP\n");
     }
     if (timeout.n > 0) {
         put(out, "    connect_timeout: ", timeout, "\n");
@@ -111,7 +110,8 @@ static void put_agent(struct bytes *out, const struct yaml_node *agent)
         bytes_printf(out, "    kind: directory\n");
     }
     put(out, "    drop_dir: ", dir, "\n");
-    put_with(out, "    staging_dir: ", dir, "-staging", " # beside it, where the bank does not look\n");
+    put_with(out, "    staging_dir: ", dir, "-staging",
+             " # next to drop_dir, where the bank does not pick up files\n");
 }
 
 /* --- Shards ---------------------------------------------------------------------------------------- */
@@ -146,7 +146,7 @@ static void put_file_name(struct bytes *out, struct span template, struct span s
     }
     if (name.n > 0) {
         put(out, "    file_name: ", span_bytes(&name),
-            is_numbered ? "\n" : " # put {sequence} in, too: by the time alone a name could come twice\n");
+            is_numbered ? "\n" : " # add {sequence}: the time alone can repeat\n");
     }
     bytes_release(&name);
 }
@@ -261,11 +261,9 @@ static void put_cluster(struct bytes *out, const struct yaml_node *gateway)
     const struct yaml_node *agents = gateway_get(gateway_get(gateway, "Upload"), "Agents");
     const struct yaml_node *shards = gateway_get(gateway_get(gateway, "Sharding"), "Shards");
     struct span url = text_of(gateway_get(gateway_get(gateway, "Events"), "Webhook"), "Endpoint");
-    bytes_printf(
-        out,
-        "# Written by 'shardgate import achgateway'. Fill in what says so; then 'shardgate apply -f FILE "
-        "--check'\n# judges it. Shards of one routing number become one, with streams: "
-        "docs/migrating-from-achgateway.md\nendpoints:\n");
+    bytes_printf(out, "# Written by 'shardgate import achgateway'. Complete each marked value, then run "
+                      "'shardgate apply -f FILE --check'.\n# Merge shards that share a routing number into "
+                      "one shard with streams: see docs/achgateway.md\nendpoints:\n");
     bool has_all_days = false;
     for (size_t i = 0; i < shards->count; i++) {
         has_all_days = has_all_days || is_all_days(shards->items[i]);
@@ -298,7 +296,7 @@ static void put_node(struct bytes *out, const struct yaml_node *gateway)
     struct span otherwise = text_of(sharding, "Default");
     struct span address = text_of(gateway_get(gateway_get(gateway, "Inbound"), "HTTP"), "BindAddress");
     bool has_host = address.n > 0 && address.p[0] != ':';
-    bytes_printf(out, "# Written by 'shardgate import achgateway': add it to the file of each node.\n");
+    bytes_printf(out, "# Written by 'shardgate import achgateway'. Add this to every node file.\n");
     struct bytes http = BYTES_NONE;
     bytes_printf(&http, "%s", has_host ? "" : "127.0.0.1");
     bytes_append_span(&http, address.n > 0 ? address : span_str(":8484"));
@@ -336,8 +334,9 @@ enum sg_err gateway_import(const char *source, struct span text, struct gateway_
         put_cluster(&out->cluster, gateway);
         put_node(&out->node, gateway);
     } else if (root != NULL) {
-        (void)yaml_fail(&r, root->line,
-                        "no ACHGateway: Sharding: Shards: is it a configuration of achgateway?");
+        (void)yaml_fail(
+            &r, root->line,
+            "ACHGateway: Sharding: Shards is missing. Check that this is an achgateway configuration");
     }
     arena_release(&a);
     return is_good ? SG_OK : SG_INVALID;

@@ -29,7 +29,8 @@ static bool read_shard(struct yaml_reader *r, const struct yaml_pair *pair, stru
     const char *why = "";
 
     if (!is_plain(pair->key, NAME_SIZE_MAX, "-_.")) {
-        return yaml_fail(r, pair->line, "achgateway: shards: a name has 1 to %d of A-Z a-z 0-9 - _ .",
+        return yaml_fail(r, pair->line,
+                         "achgateway: shards: a name must be 1 to %d characters from A-Z a-z 0-9 - _ .",
                          NAME_SIZE_MAX);
     }
     if (!yaml_keys(r, pair->value, "achgateway: shard", known) ||
@@ -52,7 +53,7 @@ static bool read_shards(struct yaml_reader *r, const struct yaml_node *n, struct
     }
     if (n->kind != YAML_MAP || n->count > GATEWAY_SHARDS_MAX) {
         return yaml_fail(r, n->line,
-                         "achgateway: shards: up to %d names with their routing_number are expected",
+                         "achgateway: shards: expected up to %d names, each with a routing_number",
                          GATEWAY_SHARDS_MAX);
     }
     for (size_t i = 0; i < n->count; i++) {
@@ -72,8 +73,7 @@ static size_t place_of(struct yaml_reader *r, const struct gateway_config *c, st
             return i + 1;
         }
     }
-    (void)yaml_fail(r, line, "achgateway: there is no %s among its shards",
-                    span_cstr(name, text, sizeof text));
+    (void)yaml_fail(r, line, "achgateway: %s is not listed under shards", span_cstr(name, text, sizeof text));
     return 0;
 }
 
@@ -83,25 +83,23 @@ static bool read_mappings(struct yaml_reader *r, const struct yaml_node *n, stru
         return true;
     }
     if (n->kind != YAML_MAP || n->count > GATEWAY_MAPPINGS_MAX) {
-        return yaml_fail(
-            r, n->line,
-            "achgateway: mappings: up to %d shard keys with the name of a shard are expected; one "
-            "with a * stands for many",
-            GATEWAY_MAPPINGS_MAX);
+        return yaml_fail(r, n->line,
+                         "achgateway: mappings: expected up to %d shard keys, each with a shard name. A key "
+                         "can contain the wildcard *",
+                         GATEWAY_MAPPINGS_MAX);
     }
     for (size_t i = 0; i < n->count; i++) {
         const struct yaml_pair *pair = &n->pairs[i];
         struct gateway_mapping *m = &out->mappings[out->mappings_count++];
         if (!is_plain(pair->key, ACH_INTAKE_KEY_SIZE_MAX, "-_.*")) {
-            return yaml_fail(
-                r, pair->line,
-                "achgateway: mappings: a shard key has 1 to %d of A-Z a-z 0-9 - _ . and * for any "
-                "characters",
-                ACH_INTAKE_KEY_SIZE_MAX);
+            return yaml_fail(r, pair->line,
+                             "achgateway: mappings: a shard key must be 1 to %d characters from A-Z a-z 0-9 "
+                             "- _ . and the wildcard *",
+                             ACH_INTAKE_KEY_SIZE_MAX);
         }
         size_t place = pair->value->kind != YAML_SCALAR ? 0 : place_of(r, out, pair->value->text, pair->line);
         if (place == 0) {
-            return yaml_fail(r, pair->line, "achgateway: mappings: the name of a shard is expected");
+            return yaml_fail(r, pair->line, "achgateway: mappings: expected a shard name");
         }
         (void)span_cstr(pair->key, m->key, sizeof m->key);
         m->shard = place - 1;
@@ -143,14 +141,14 @@ bool gateway_yaml_read(struct yaml_reader *r, const struct yaml_node *root, bool
         return true;
     }
     if (compat == NULL) {
-        return yaml_fail(r, n->line, "achgateway: it counts with 'compat: achgateway' only");
+        return yaml_fail(r, n->line, "achgateway: this section requires 'compat: achgateway'");
     }
     if (!yaml_choice(r, root, "compat", doors, &door)) {
         return false;
     }
     if (!has_http) {
         return yaml_fail(r, compat->line,
-                         "compat: its clients come over HTTP, so the key http is needed, too");
+                         "compat: requires the http setting, because achgateway clients use HTTP");
     }
     out->is_on = true;
     if (n == NULL) {

@@ -68,7 +68,7 @@ static void job_refuse(struct job *j, const char *why)
     struct bank_request *r = j->turn.request;
     r->answer = BANK_FAILED;
     r->found = BANK_CLASS_UNKNOWN;
-    (void)snprintf(r->text, sizeof r->text, "not tried: %.240s", why);
+    (void)snprintf(r->text, sizeof r->text, "%s", why);
     job_back(j);
 }
 
@@ -76,11 +76,10 @@ static void job_refuse(struct job *j, const char *why)
 
 static void job_refuse_on_trial(struct job *j)
 {
-    const struct bank_endpoint *e = j->turn.endpoint;
-    const struct bank_report *o = &e->known.report;
+    const struct bank_report *o = &j->turn.endpoint->known.report;
     char why[BANK_TEXT_SIZE];
-    (void)snprintf(why, sizeof why, "the endpoint failed %u times in a row, the last time so: %.180s",
-                   e->failures, o->failures_count > 0 ? o->failures[0].text : "");
+    (void)snprintf(why, sizeof why, "%.236s (waiting to retry)",
+                   o->failures_count > 0 ? o->failures[0].text : "the endpoint failed repeatedly");
     job_refuse(j, why);
 }
 
@@ -166,7 +165,7 @@ static void job_arrive(struct task *t)
 
     a->pending_count++;
     if (j->desk->is_closed) {
-        job_refuse(j, "the node is going down");
+        job_refuse(j, "not attempted: the node is shutting down");
         return;
     }
     a->carrier->describe(a->carrier_impl, r->endpoint, &way);
@@ -215,13 +214,13 @@ static void desk_close(struct task *t)
 {
     struct desk *d = CONTAINER_OF(t, struct desk, close);
     d->is_closed = true;
-    take_back(d, is_of, "the node is going down");
+    take_back(d, is_of, "not attempted: the node is shutting down");
 }
 
 static void withdrawal_run(struct task *t)
 {
     struct withdrawal *w = CONTAINER_OF(t, struct withdrawal, task);
-    take_back(w->desk, is_withdrawn, "nobody waits for it any more");
+    take_back(w->desk, is_withdrawn, "not attempted: the request was canceled");
     mem_free(w);
 }
 

@@ -205,7 +205,7 @@ static void errand_run(struct work *w)
     r->answer = BANK_FAILED;
     (void)snprintf(
         r->text, sizeof r->text,
-        "the endpoint is of a kind that this version does not know: correct it, or update this node");
+        "this version does not support the endpoint's kind. Correct the endpoint, or upgrade this node");
 }
 
 static void errand_done(struct work *w)

@@ -39,7 +39,7 @@ static bool said(struct bank_request *r, int answer)
     r->text[sizeof r->text - 1] = '\0';
     if (answer < SHARDGATE_BANK_DONE || answer > SHARDGATE_BANK_DOUBT) {
         char text[BANK_TEXT_SIZE];
-        (void)snprintf(text, sizeof text, "the program's function answered %d, which is no answer", answer);
+        (void)snprintf(text, sizeof text, "the endpoint callback returned an invalid result (%d)", answer);
         fail(r, BANK_DOUBT, text);
         return false;
     }
@@ -47,7 +47,7 @@ static bool said(struct bank_request *r, int answer)
     if (r->answer != BANK_FAILED && r->answer != BANK_DOUBT) {
         r->text[0] = '\0';
     } else if (r->text[0] == '\0') {
-        (void)snprintf(r->text, sizeof r->text, "the program gave no reason");
+        (void)snprintf(r->text, sizeof r->text, "the endpoint callback gave no reason");
     }
     return r->answer == BANK_OK;
 }
@@ -80,7 +80,7 @@ static void read_back(const struct visit *v, const struct shardgate_file *file)
             r->answer = BANK_DOUBT;
         } else if (got == 0 || got > READBACK_BYTES || got > r->data.n - at ||
                    memcmp(room, r->data.p + at, got) != 0) {
-            fail(r, BANK_DOUBT, "what was read back is not what was written");
+            fail(r, BANK_DOUBT, "the data read back differs from the data written");
         }
         at += got;
     }
@@ -94,7 +94,7 @@ static void do_create(const struct visit *v)
     uint64_t size = 0;
     if (needs_read(r) && v->e->read == NULL) {
         fail(r, BANK_FAILED,
-             "confirm: hash and readback need the function read, which this program lacks: write size");
+             "confirm: hash and readback need a read callback, which this program lacks. Set confirm: size");
         return;
     }
     if (!said(r, v->e->create(v->e->impl, &file, r->data.p, r->data.n, r->text))) {
@@ -105,9 +105,9 @@ static void do_create(const struct visit *v)
         return;
     }
     if (!said(r, v->e->look(v->e->impl, &file, &size, r->text))) {
-        fail(r, BANK_DOUBT, "a file was written, and can't be seen there");
+        fail(r, BANK_DOUBT, "the file was written but cannot be found");
     } else if (size != r->data.n) {
-        fail(r, BANK_DOUBT, "a file was written, and another size is there");
+        fail(r, BANK_DOUBT, "the file was written but has the wrong size");
     } else if (needs_read(r)) {
         read_back(v, &file);
     }
@@ -132,7 +132,7 @@ static void do_list(const struct visit *v)
 {
     struct bank_request *r = v->request;
     if (v->e->list == NULL) {
-        fail(r, BANK_FAILED, "the program's endpoint has no function list, which this needs");
+        fail(r, BANK_FAILED, "this operation needs a list callback, which the program's endpoint lacks");
         return;
     }
     bank_list_begin(r);
@@ -150,7 +150,7 @@ static void do_read(const struct visit *v)
     size_t wanted = bank_read_max(r);
     size_t got = 0;
     if (v->e->read == NULL) {
-        fail(r, BANK_FAILED, "the program's endpoint has no function read, which this needs");
+        fail(r, BANK_FAILED, "this operation needs a read callback, which the program's endpoint lacks");
         return;
     }
     uint8_t *room = bytes_extend(&r->content, wanted + 1); /* One more tells whether there is more. */
@@ -195,17 +195,17 @@ static void do_probe(const struct visit *v)
     (void)e->remove(e->impl, &from, r->text);
     (void)e->remove(e->impl, &to, r->text);
     bool is_good = kept(r, e->look(e->impl, &delivered, &size, r->text), BANK_ABSENT,
-                        "a file that nobody made is in drop_dir: this endpoint can't be used") &&
+                        "cannot use this endpoint: it reports a file in drop_dir that was never created") &&
                    kept(r, e->create(e->impl, &from, block, sizeof block, r->text), BANK_OK,
-                        "a removed name can't be created in staging_dir: this endpoint can't be used") &&
+                        "cannot use this endpoint: a removed name cannot be created in staging_dir") &&
                    kept(r, e->create(e->impl, &from, block, sizeof block, r->text), BANK_EXISTS,
-                        "a name can be created twice in staging_dir: this endpoint can't be used") &&
+                        "cannot use this endpoint: the same name can be created twice in staging_dir") &&
                    kept(r, e->rename(e->impl, &from, &to, r->text), BANK_OK,
-                        "a file that was created can't be renamed: this endpoint can't be used") &&
+                        "cannot use this endpoint: a new file cannot be renamed") &&
                    kept(r, e->look(e->impl, &from, &size, r->text), BANK_ABSENT,
-                        "a rename leaves the old name: this endpoint can't be used") &&
+                        "cannot use this endpoint: the old name still exists after a rename") &&
                    kept(r, e->look(e->impl, &to, &size, r->text), BANK_OK,
-                        "a rename loses the file: this endpoint can't be used");
+                        "cannot use this endpoint: the file is missing after a rename");
     char text[BANK_TEXT_SIZE]; /* Of the removals nobody wants to know. */
     (void)e->remove(e->impl, &from, text);
     (void)e->remove(e->impl, &to, text);
@@ -247,7 +247,8 @@ static void act(const struct visit *v)
         break;
     case BANK_WRITE: /* Of class direct, which no setting of this kind asks for. */
     case BANK_KEYS:
-        fail(r, BANK_FAILED, "an endpoint of the program has no keys, and its files are renamed");
+        fail(r, BANK_FAILED,
+             "an endpoint of kind program has no host keys and supports only uploads by rename");
         break;
     case BANK_ENCRYPT: /* Not asked of an endpoint (carrier.c). */
     case BANK_UNPACK:
@@ -271,12 +272,12 @@ static void execute(struct bank_request *r, void **session, const struct bank_no
     const struct bank_dirs dirs = bank_dirs_of(r);
     if (v.e == NULL) {
         r->answer = BANK_FAILED;
-        (void)snprintf(
-            r->text, sizeof r->text,
-            "node %.60s runs in no program that has an endpoint %.63s: start it in the one that has",
-            node->name, name);
+        (void)snprintf(r->text, sizeof r->text,
+                       "the program that runs node %.60s does not provide endpoint %.63s. Start the node in "
+                       "the program that does",
+                       node->name, name);
     } else if (dirs.staging.n > PATH_SIZE_MAX || dirs.drop.n > PATH_SIZE_MAX) {
-        fail(r, BANK_FAILED, "a directory of the endpoint has too long a name: correct the endpoint");
+        fail(r, BANK_FAILED, "a directory path of the endpoint is too long. Correct the endpoint");
     } else {
         (void)span_cstr(dirs.staging, v.staging, sizeof v.staging);
         (void)span_cstr(dirs.drop, v.drop, sizeof v.drop);

@@ -90,13 +90,13 @@ bool allowed_name(const struct allowed *a, struct span path, char *why, size_t w
 
     if (path.n == 0 || path.n >= sizeof given || memchr(path.p, 0, path.n) != NULL ||
         !plain_path(a->working_dir, span_cstr(path, given, sizeof given), plain)) {
-        (void)snprintf(why, why_size, "is no path");
+        (void)snprintf(why, why_size, "is not a valid path");
         return false;
     }
     if (is_within(plain, a->data_dir)) {
         (void)snprintf(why, why_size,
-                       "lies in the data directory of this node: what the bank does there could take the "
-                       "store with it; put it elsewhere");
+                       "is inside this node's data directory, where the bank could damage the store. Choose "
+                       "a different directory");
         return false;
     }
     for (size_t i = 0; i < a->count; i++) {
@@ -105,8 +105,8 @@ bool allowed_name(const struct allowed *a, struct span path, char *why, size_t w
     if (!within) {
         allowed_list(a, list, sizeof list);
         (void)snprintf(why, why_size,
-                       "lies in none of the directories that endpoints may use here (%s): choose one there, "
-                       "or name its directory under allowed_dirs in the node files",
+                       "is outside the directories that endpoints may use (%s). Choose one of them, or add "
+                       "it to allowed_dirs in the node files",
                        list);
     }
     return within;

@@ -34,7 +34,7 @@ struct ring {
 static void note_bad(struct ring *g, const char *name, const char *why)
 {
     if (g->bad[0] == '\0') {
-        (void)snprintf(g->bad, sizeof g->bad, "; %.48s there %.80s", name, why);
+        (void)snprintf(g->bad, sizeof g->bad, "; the file %.48s %.80s", name, why);
     }
 }
 
@@ -53,14 +53,14 @@ static void import(struct ring *g, const char *dir, const char *name)
     rnp_input_t input = NULL;
     char why[BANK_TEXT_SIZE];
     if (!secret_read_bytes(dir, span_str(name), &key, why, sizeof why)) {
-        note_bad(g, name, "can't be read: it must be a file that other users can't read ('chmod o= FILE')");
+        note_bad(g, name, "is unreadable, or other users can read it (run 'chmod o= FILE')");
         return;
     }
     if (!is_key(&key) ||
         rnp_input_from_memory(&input, (const uint8_t *)key.text, key.n, false) != RNP_SUCCESS ||
         rnp_import_keys(g->ffi, input, RNP_LOAD_SAVE_PUBLIC_KEYS | RNP_LOAD_SAVE_SECRET_KEYS, NULL) !=
             RNP_SUCCESS) {
-        note_bad(g, name, "is no key as 'gpg --export' writes it");
+        note_bad(g, name, "is not a key in the format of 'gpg --export'");
     }
     (void)rnp_input_destroy(input);
     secret_release(&key);
@@ -78,8 +78,7 @@ static bool import_all(struct ring *g)
     if (d == NULL) {
         (void)snprintf(
             g->why, sizeof g->why,
-            "the directory %.*s with the endpoint's keys can't be opened in this node's secrets_dir: "
-            "put them there",
+            "cannot open the key directory %.*s in this node's secrets_dir. Put the endpoint's keys there",
             (int)g->settings->keys.n, (const char *)g->settings->keys.p);
         return false;
     }
@@ -109,17 +108,18 @@ static bool is_in_time(struct ring *g, rnp_key_handle_t key, const char *fingerp
     char text[TIME_TEXT_SIZE];
     char what[TIME_TEXT_SIZE + 64];
     if (rnp_key_is_revoked(key, &is_revoked) == RNP_SUCCESS && is_revoked) {
-        return refuse(g, fingerprint, "was revoked by its owner: exchange keys");
+        return refuse(g, fingerprint, "was revoked by its owner. Exchange new keys with the bank");
     }
     if (rnp_key_valid_till64(key, &until_s) != RNP_SUCCESS || until_s == 0) {
-        return refuse(g, fingerprint, "is not valid: its own signatures don't hold");
+        return refuse(g, fingerprint, "has an invalid self-signature");
     }
     if (until_s == UINT64_MAX || until_s > INT64_MAX / SECOND_MS) {
         return true;
     }
     int64_t until_ms = (int64_t)until_s * SECOND_MS;
     if (until_s <= (uint64_t)time(NULL)) {
-        (void)snprintf(what, sizeof what, "has ended at %s: exchange keys, or put it there prolonged",
+        (void)snprintf(what, sizeof what,
+                       "expired at %s. Exchange new keys, or install a copy with a later expiration date",
                        time_text(until_ms, text));
         return refuse(g, fingerprint, what);
     }
@@ -140,21 +140,20 @@ static rnp_key_handle_t find(struct ring *g, struct span name, const char *usage
     bool has_secret = false;
     (void)span_cstr(name, fingerprint, sizeof fingerprint);
     if (rnp_locate_key(g->ffi, "fingerprint", fingerprint, &primary) != RNP_SUCCESS || primary == NULL) {
-        (void)snprintf(g->why, sizeof g->why, "there is no key %s in %.*s of this node's secrets_dir%s",
+        (void)snprintf(g->why, sizeof g->why, "key %s is not in %.*s in this node's secrets_dir%s",
                        fingerprint, (int)g->settings->keys.n, (const char *)g->settings->keys.p, g->bad);
         return NULL;
     }
     if (rnp_key_is_primary(primary, &is_primary) != RNP_SUCCESS || !is_primary) {
-        (void)refuse(g, fingerprint, "is a subkey: name the key that it belongs to");
+        (void)refuse(g, fingerprint, "is a subkey. Use the fingerprint of its primary key");
     } else if (is_in_time(g, primary, fingerprint) &&
                (rnp_key_get_default_key(primary, usage, 0, &key) != RNP_SUCCESS || key == NULL)) {
         char what[64];
-        (void)snprintf(what, sizeof what, "can't %s, or its part for that has ended", usage);
+        (void)snprintf(what, sizeof what, "cannot %s, or its subkey for that has expired", usage);
         bool is_bare = strcmp(usage, "sign") == 0 &&
                        (rnp_key_have_secret(primary, &has_secret) != RNP_SUCCESS || !has_secret);
         (void)refuse(g, fingerprint,
-                     is_bare ? "is there without its secret part: 'gpg --export-secret-keys' writes it"
-                             : what);
+                     is_bare ? "has no secret key. Export it with 'gpg --export-secret-keys'" : what);
     } else if (key != NULL && !is_in_time(g, key, fingerprint)) {
         (void)rnp_key_handle_destroy(key);
         key = NULL;
@@ -175,14 +174,14 @@ static bool unlock(struct ring *g)
         return true;
     }
     if (s->passphrase.n == 0) {
-        return refuse(g, fingerprint, "has a passphrase: name the file that holds it (gpg: passphrase)");
+        return refuse(g, fingerprint, "needs a passphrase. Set gpg: passphrase to the file that contains it");
     }
     if (!secret_read(g->node->secrets_dir, s->passphrase, &passphrase, g->why, sizeof g->why)) {
         return false;
     }
     bool is_open = rnp_key_unlock(g->signer, passphrase.text) == RNP_SUCCESS;
     secret_release(&passphrase);
-    return is_open || refuse(g, fingerprint, "has another passphrase than the one in its file");
+    return is_open || refuse(g, fingerprint, "cannot be unlocked with the passphrase in its passphrase file");
 }
 
 /* --- All of them ------------------------------------------------------------------------------- */
@@ -201,7 +200,7 @@ static bool ring_open(struct ring *g, const struct gpg_settings *s, const struct
 {
     *g = (struct ring){.settings = s, .node = node};
     if (rnp_ffi_create(&g->ffi, RNP_KEYSTORE_GPG, RNP_KEYSTORE_GPG) != RNP_SUCCESS) {
-        (void)snprintf(g->why, sizeof g->why, "the OpenPGP library can't be used");
+        (void)snprintf(g->why, sizeof g->why, "cannot initialize the OpenPGP library");
         return false;
     }
     /* What it has to say goes to standard error by itself. */
@@ -229,7 +228,7 @@ static bool ring_open(struct ring *g, const struct gpg_settings *s, const struct
 static void fail(struct bank_request *r, const char *why)
 {
     r->answer = BANK_FAILED;
-    (void)snprintf(r->text, sizeof r->text, "files can't be encrypted here: %.210s", why);
+    (void)snprintf(r->text, sizeof r->text, "cannot encrypt files: %.210s", why);
 }
 
 void gpg_probe(struct bank_request *r, const struct bank_node *node)
@@ -352,10 +351,10 @@ bool gpg_decrypt(const struct endpoint_settings *e, struct span keys, const stru
         bytes_append(out, made, size);
     } else if (err == RNP_ERROR_WRITE) {
         (void)snprintf(why, why_size,
-                       "it has more than %u MiB when it is decrypted: ask the bank for smaller files",
+                       "the decrypted file is larger than %u MiB. Ask the bank for smaller files",
                        INBOUND_SIZE_MAX_BYTES >> 20);
     } else {
-        (void)snprintf(why, why_size, "it can't be decrypted with the keys in %.*s: %.140s", (int)keys.n,
+        (void)snprintf(why, why_size, "cannot decrypt the file with the keys in %.*s: %.140s", (int)keys.n,
                        (const char *)keys.p, is_open ? rnp_result_to_string(err) : g.why);
     }
     (void)rnp_input_destroy(input);

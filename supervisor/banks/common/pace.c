@@ -101,6 +101,6 @@ bool pace_is_late(struct bank_request *r)
     }
     r->answer = BANK_FAILED;
     (void)snprintf(r->text, sizeof r->text,
-                   "not sent: this node stood still for so long that others decide about the file by now");
+                   "not sent: this node stalled for so long that another leader may now own the upload");
     return true;
 }

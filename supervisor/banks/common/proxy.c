@@ -42,17 +42,18 @@ struct passage {
 
 static bool refuse(const struct passage *p, const char *what, const char *advice)
 {
-    (void)snprintf(p->why, p->why_size, "proxy %.*s port %u: %s: %s", tcp_shown(p->proxy->host),
-                   (const char *)p->proxy->host.p, (unsigned)p->proxy->port, what, advice);
+    (void)snprintf(p->why, p->why_size, "cannot connect through proxy %.*s port %u: %s. %s",
+                   tcp_shown(p->proxy->host), (const char *)p->proxy->host.p, (unsigned)p->proxy->port, what,
+                   advice);
     return false;
 }
 
 static bool broke(const struct passage *p, int err)
 {
-    const char *what = err == ETIMEDOUT ? "no answer within connect_timeout"
-                       : err == 0       ? "it ended the connection"
+    const char *what = err == ETIMEDOUT ? "no response within connect_timeout"
+                       : err == 0       ? "the proxy closed the connection"
                                         : strerrordesc_np(err);
-    return refuse(p, what, "look at the proxy, or correct the endpoint's proxy");
+    return refuse(p, what, "Check the proxy and the endpoint's proxy setting");
 }
 
 static bool say(const struct passage *p, const void *data, size_t n)
@@ -103,15 +104,15 @@ enum { SOCKS_IPV4 = 1, SOCKS_NAME = 3, SOCKS_IPV6 = 4 };
 static const char *socks_error(uint8_t code)
 {
     static const char *const texts[] = {"",
-                                        "it failed by itself",
-                                        "its rules do not allow this server",
-                                        "the server's network can't be reached",
-                                        "the server can't be reached",
-                                        "the server refuses the connection",
-                                        "the server is too far away",
-                                        "it can't connect",
-                                        "it does not know this kind of address"};
-    return code < sizeof texts / sizeof texts[0] ? texts[code] : "it refuses for a reason that is unknown";
+                                        "general SOCKS server failure",
+                                        "the proxy's rules do not allow this server",
+                                        "the server's network is unreachable",
+                                        "the server is unreachable",
+                                        "the server refused the connection",
+                                        "TTL expired",
+                                        "the proxy does not support CONNECT",
+                                        "the proxy does not support this address type"};
+    return code < sizeof texts / sizeof texts[0] ? texts[code] : "the proxy refused for an unknown reason";
 }
 
 static bool socks_log_in(const struct passage *p)
@@ -120,8 +121,8 @@ static bool socks_log_in(const struct passage *p)
     size_t size = strlen(p->password.text);
     uint8_t answer[2] = {0, 1};
     if (size > UINT8_MAX) {
-        return refuse(p, "its password has over 255 characters, which SOCKS has no room for",
-                      "correct the secret on this node");
+        return refuse(p, "the password is longer than the SOCKS limit of 255 characters",
+                      "Correct the secret on this node");
     }
     struct bytes out = room_for(3 + user.n + size);
     bytes_append(&out, (const uint8_t[]){1, (uint8_t)user.n}, 2);
@@ -130,8 +131,9 @@ static bool socks_log_in(const struct passage *p)
     bytes_append(&out, p->password.text, size);
     bool is_heard = say(p, out.p, out.n) && hear(p, answer, sizeof answer);
     wipe(&out);
-    return is_heard && (answer[1] == 0 || refuse(p, "it refuses user or password",
-                                                 "correct the endpoint's proxy or the secret on this node"));
+    return is_heard &&
+           (answer[1] == 0 || refuse(p, "the proxy rejected the user or password",
+                                     "Correct the endpoint's proxy setting or the secret on this node"));
 }
 
 static void put_target(const struct passage *p, struct bytes *out)
@@ -172,12 +174,14 @@ static bool socks(const struct passage *p)
         return false;
     }
     if (answer[0] != SOCKS_VERSION) {
-        return refuse(p, "it does not speak SOCKS 5",
-                      "correct the kind, host or port of the endpoint's proxy");
+        return refuse(p, "the proxy does not support SOCKS 5",
+                      "Correct the kind, host or port of the endpoint's proxy");
     }
     if (answer[1] != method) {
-        return refuse(p, method == SOCKS_OPEN ? "it wants a user and a password" : "it takes no password",
-                      "correct user and password of the endpoint's proxy");
+        return refuse(p,
+                      method == SOCKS_OPEN ? "the proxy requires a user and password"
+                                           : "the proxy does not accept password authentication",
+                      "Correct the user and password of the endpoint's proxy");
     }
     if (method == SOCKS_PASSWORD && !socks_log_in(p)) {
         return false;
@@ -188,7 +192,8 @@ static bool socks(const struct passage *p)
     bool is_heard = say(p, out.p, out.n) && hear(p, answer, sizeof answer);
     bytes_release(&out);
     if (is_heard && answer[1] != 0) {
-        return refuse(p, socks_error(answer[1]), "ask who keeps the proxy, or correct the endpoint's host");
+        return refuse(p, socks_error(answer[1]),
+                      "Ask the proxy's administrator, or correct the endpoint's host");
     }
     return is_heard && socks_skip_address(p, answer[3]);
 }
@@ -227,7 +232,8 @@ static bool hear_header(const struct passage *p, char line[static PROXY_LINE_SIZ
     for (size_t n = 0; last != 0x0d0a0d0a; n++) {
         uint8_t c;
         if (n == PROXY_ANSWER_MAX_BYTES) {
-            return refuse(p, "its answer has no end", "is it an HTTP proxy? correct the endpoint's proxy");
+            return refuse(p, "the proxy's response is too long",
+                          "Check that the endpoint's proxy is an HTTP proxy");
         }
         if (!hear(p, &c, 1)) {
             return false;
@@ -254,15 +260,16 @@ static bool http(const struct passage *p)
     }
     const char *status = strncmp(line, "HTTP/1.", 7) == 0 ? strchr(line, ' ') : NULL;
     if (status == NULL) {
-        return refuse(p, "it does not speak HTTP", "correct the kind, host or port of the endpoint's proxy");
+        return refuse(p, "the proxy's response is not HTTP",
+                      "Correct the kind, host or port of the endpoint's proxy");
     }
     if (status[1] == '2') {
         return true;
     }
     bool is_login = strncmp(status + 1, "407", 3) == 0;
     return refuse(p, status + 1,
-                  is_login ? "correct user and password of the endpoint's proxy"
-                           : "ask who keeps the proxy, or correct the endpoint's host");
+                  is_login ? "Correct the user and password of the endpoint's proxy"
+                           : "Ask the proxy's administrator, or correct the endpoint's host");
 }
 
 bool proxy_pass(int fd, const struct proxy_settings *proxy, struct span host, uint32_t port,

@@ -14,17 +14,18 @@
 bool secret_path(const char *dir, struct span name, char *out, size_t size, char *why, size_t why_size)
 {
     if (dir[0] == '\0') {
-        (void)snprintf(why, why_size, "this node has no secrets_dir: set it in the node's configuration");
+        (void)snprintf(why, why_size, "this node has no secrets_dir. Set it in the node file");
         return false;
     }
     if (name.n == 0 || name.n > SECRET_NAME_SIZE_MAX || memchr(name.p, '/', name.n) != NULL ||
         memchr(name.p, 0, name.n) != NULL || span_is(name, ".") || span_is(name, "..")) {
-        (void)snprintf(why, why_size, "a secret is named by a file of secrets_dir, without a directory");
+        (void)snprintf(why, why_size,
+                       "a secret must be the name of a file in secrets_dir, without a directory");
         return false;
     }
     int n = snprintf(out, size, "%s/%.*s", dir, (int)name.n, (const char *)name.p);
     if (n < 0 || (size_t)n >= size) {
-        (void)snprintf(why, why_size, "secrets_dir is too long a path");
+        (void)snprintf(why, why_size, "the secrets_dir path is too long");
         return false;
     }
     return true;
@@ -32,8 +33,8 @@ bool secret_path(const char *dir, struct span name, char *out, size_t size, char
 
 static bool refuse(char *why, size_t why_size, struct span name, const char *what)
 {
-    (void)snprintf(why, why_size, "secret %.*s in secrets_dir: %s: mend the file on this node", (int)name.n,
-                   (const char *)name.p, what);
+    (void)snprintf(why, why_size, "cannot use secret %.*s in secrets_dir: %s. Fix the file on this node",
+                   (int)name.n, (const char *)name.p, what);
     return false;
 }
 
@@ -76,7 +77,8 @@ bool secret_read_bytes(const char *dir, struct span name, struct secret *out, ch
     }
     if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode) || (st.st_mode & S_IRWXO) != 0) {
         (void)close(fd);
-        return refuse(why, why_size, name, "must be a file that other users can't read ('chmod o= FILE')");
+        return refuse(why, why_size, name,
+                      "it must be a regular file that other users cannot read ('chmod o= FILE')");
     }
     out->size = SECRET_SIZE_MAX_BYTES + 1;
     out->text = mem_alloc(out->size);
@@ -85,7 +87,7 @@ bool secret_read_bytes(const char *dir, struct span name, struct secret *out, ch
     (void)close(fd);
     if (!is_read || out->n == 0) {
         secret_release(out);
-        return refuse(why, why_size, name, is_read ? "is empty" : strerrordesc_np(err));
+        return refuse(why, why_size, name, is_read ? "it is empty" : strerrordesc_np(err));
     }
     return true;
 }
@@ -100,7 +102,7 @@ bool secret_read(const char *dir, struct span name, struct secret *out, char *wh
     out->text[out->n] = '\0';
     if (out->text[0] == '\0') {
         secret_release(out);
-        return refuse(why, why_size, name, "is empty");
+        return refuse(why, why_size, name, "it is empty");
     }
     return true;
 }

@@ -26,16 +26,16 @@ static const char *advice(int err)
 {
     switch (err) {
     case ECONNREFUSED:
-        return "no server listens there: ask the bank, or correct host and port";
+        return "Check host and port, or ask the bank";
     case ETIMEDOUT:
-        return "is a firewall between? ask the bank whether this node's address is on its list";
+        return "Check firewalls, and ask the bank whether this node's address is on its allowlist";
     case EADDRNOTAVAIL:
-        return "source_address must be an address of this node";
+        return "Set source_address to an address of this node";
     case ENETUNREACH:
     case EHOSTUNREACH:
-        return "look at this node's network";
+        return "Check this node's network";
     default:
-        return "look at the network between this node and the bank";
+        return "Check the network between this node and the bank";
     }
 }
 
@@ -115,8 +115,8 @@ static void say_not_allowed(const struct addrinfo *a, const char *host, char *wh
     char address[INET6_ADDRSTRLEN] = "?";
     (void)getnameinfo(a->ai_addr, a->ai_addrlen, address, sizeof address, NULL, 0, NI_NUMERICHOST);
     (void)snprintf(why, why_size,
-                   "%.80s is at %s, which is in none of the allowed_addresses of this node's file: correct "
-                   "the endpoint's host, or add the bank's network there",
+                   "cannot connect to %.80s: %s is not in this node's allowed_addresses. Correct the "
+                   "endpoint's host, or add the bank's network to the node file",
                    host, address);
 }
 
@@ -143,9 +143,9 @@ static int try_all(const struct tcp_way *way, const struct addrinfo *found, cons
         fd = try_address(a, from, now + share, &err);
         /* That it has no address of this family to come from says little beside another failure. */
         if (fd < 0 && (err != EADDRNOTAVAIL || why[0] == '\0')) {
-            (void)snprintf(why, why_size, "connecting to %.80s port %u: %s: %s", host, (unsigned)way->port,
-                           err == ETIMEDOUT ? "no answer within connect_timeout" : strerrordesc_np(err),
-                           advice(err));
+            (void)snprintf(
+                why, why_size, "cannot connect to %.80s port %u: %s. %s", host, (unsigned)way->port,
+                err == ETIMEDOUT ? "no response within connect_timeout" : strerrordesc_np(err), advice(err));
         }
     }
     return fd;
@@ -162,10 +162,10 @@ int tcp_connect(const struct tcp_way *way, char *why, size_t why_size)
     (void)snprintf(service, sizeof service, "%u", (unsigned)way->port);
     int unknown = getaddrinfo(name, service, &hints, &found);
     if (unknown != 0) {
-        (void)snprintf(why, why_size,
-                       "finding host %.80s: %s: correct the endpoint's host, or look at the "
-                       "resolver of this node",
-                       name, gai_strerror(unknown));
+        (void)snprintf(
+            why, why_size,
+            "cannot resolve host %.80s: %s. Correct the endpoint's host, or check DNS on this node", name,
+            gai_strerror(unknown));
         return -1;
     }
     int fd = try_all(way, found, name, why, why_size);

@@ -10,7 +10,7 @@
 #define DEPTH 4 /* A file in an archive in an encrypted file: no bank goes further. */
 /* With the archives in it: an empty one takes as long as others. */
 #define TAKEN_MAX ((size_t)DEPTH * INBOUND_PACKED_FILES_MAX)
-#define TOO_LARGE "it has more than 256 MiB unpacked: ask the bank for parts"
+#define TOO_LARGE "the archive expands to more than 256 MiB. Ask the bank to split it"
 #define CHUNK_BYTES (256u << 10)
 #define GZIP_BITS (16 + MAX_WBITS) /* As zlib's manual has it. */
 #define RAW_BITS (-MAX_WBITS)
@@ -47,7 +47,7 @@ static bool inflate_all(struct unpacking *u, struct span data, int bits, struct 
     z_stream z = {.next_in = (Bytef *)(uintptr_t)data.p, .avail_in = (uInt)data.n};
     int status = inflateInit2(&z, bits);
     if (status != Z_OK) {
-        return fail(u, "there is no memory to unpack it");
+        return fail(u, "there is not enough memory to unpack the archive");
     }
     do {
         z.next_out = bytes_extend(out, CHUNK_BYTES);
@@ -63,7 +63,7 @@ static bool inflate_all(struct unpacking *u, struct span data, int bits, struct 
         return fail(u, TOO_LARGE);
     }
     return status == Z_STREAM_END ||
-           fail(u, "the archive is damaged, or cut off: ask the bank for it once more");
+           fail(u, "the archive is damaged or truncated. Ask the bank to resend it");
 }
 
 static bool take_gzip(struct unpacking *u, const char *name, struct span data, unsigned steps)
@@ -121,14 +121,14 @@ static bool take_entry(struct unpacking *u, struct span zip, const uint8_t *entr
     }
     (void)span_cstr(path, name, sizeof name);
     if ((le(entry + 8, 2) & 1u) != 0) {
-        return fail(
-            u, "the archive has a password: ask the bank for one without, or an encrypted file (decrypt)");
+        return fail(u, "the archive is password protected. Ask the bank for an unprotected archive, or for "
+                       "OpenPGP encryption (setting decrypt)");
     }
     bool fits = zip.n >= LOCAL_SIZE && at <= zip.n - LOCAL_SIZE && memcmp(zip.p + at, "PK\3\4", 4) == 0;
     size_t from = fits ? at + LOCAL_SIZE + le(zip.p + at + 26, 2) + le(zip.p + at + 28, 2) : zip.n;
     if (!fits || from > zip.n || size > zip.n - from ||
         (method != METHOD_STORED && method != METHOD_DEFLATED)) {
-        return fail(u, "the archive is damaged, or of a kind that is not known here: ask the bank for gzip");
+        return fail(u, "the archive is damaged or has an unsupported format. Ask the bank for gzip");
     }
     struct span data = span_of(zip.p + from, size);
     if (method == METHOD_DEFLATED) {
@@ -139,8 +139,8 @@ static bool take_entry(struct unpacking *u, struct span zip, const uint8_t *entr
         data = span_bytes(&out);
     }
     bool is_same = crc32(0, data.p, (uInt)data.n) == crc;
-    bool good = is_same ? take(u, name, data, steps)
-                        : fail(u, "the archive is damaged: ask the bank for it once more");
+    bool good =
+        is_same ? take(u, name, data, steps) : fail(u, "the archive is damaged. Ask the bank to resend it");
     bytes_release(&out);
     return good;
 }
@@ -151,13 +151,13 @@ static bool take_zip(struct unpacking *u, struct span zip, unsigned steps)
     uint32_t count = end == NULL ? 0 : le(end + 10, 2);
     size_t at = end == NULL ? 0 : le(end + 16, 4);
     if (end == NULL) {
-        return fail(u, "the archive is cut off: ask the bank for it once more");
+        return fail(u, "the archive is truncated. Ask the bank to resend it");
     }
     for (uint32_t i = 0; i < count; i++) {
         size_t left = at <= zip.n ? zip.n - at : 0;
         const uint8_t *entry = zip.p + at;
         if (left < ENTRY_SIZE || memcmp(entry, "PK\1\2", 4) != 0 || le(entry + 28, 2) > left - ENTRY_SIZE) {
-            return fail(u, "the archive is damaged: ask the bank for it once more");
+            return fail(u, "the archive is damaged. Ask the bank to resend it");
         }
         if (!take_entry(u, zip, entry, steps)) {
             return false;
@@ -174,9 +174,11 @@ static bool take_encrypted(struct unpacking *u, const char *name, struct span da
     const struct bank_request *r = u->request;
     struct bytes out = BYTES_NONE;
     char why[BANK_TEXT_SIZE];
-    bool good = r->dir.n == 0
-                    ? fail(u, "it is encrypted, and its directory has no 'decrypt' that names our keys")
-                    : gpg_decrypt(r->endpoint, r->dir, u->node, data, &out, why, sizeof why) || fail(u, why);
+    bool good =
+        r->dir.n == 0
+            ? fail(u,
+                   "the file is encrypted, but its inbound directory has no 'decrypt' setting with your keys")
+            : gpg_decrypt(r->endpoint, r->dir, u->node, data, &out, why, sizeof why) || fail(u, why);
     good = good && take(u, name, span_bytes(&out), steps);
     bytes_release(&out);
     return good;
@@ -185,9 +187,8 @@ static bool take_encrypted(struct unpacking *u, const char *name, struct span da
 static bool take(struct unpacking *u, const char *name, struct span data, unsigned steps)
 {
     if (steps > DEPTH || u->files_count == INBOUND_PACKED_FILES_MAX || u->taken_count++ == TAKEN_MAX) {
-        return fail(u, steps > DEPTH
-                           ? "there are archives in archives in it: ask the bank for the files themselves"
-                           : "there are more than 100 files in it: ask the bank for parts");
+        return fail(u, steps > DEPTH ? "the archives are nested too deeply. Ask the bank for the plain files"
+                                     : "the archive contains more than 100 files. Ask the bank to split it");
     }
     if (data.n > INBOUND_SIZE_MAX_BYTES - u->total_bytes) { /* Its files may be the same bytes of it. */
         return fail(u, TOO_LARGE);

@@ -48,7 +48,7 @@ static bool path_copy(struct bank_request *r, struct span path, const char *key,
     if (path.n == 0 || path.n >= PATH_MAX || memchr(path.p, 0, path.n) != NULL) {
         r->answer = BANK_FAILED;
         (void)snprintf(r->text, sizeof r->text,
-                       "the endpoint's %s is missing or no path: correct the endpoint", key);
+                       "the endpoint's %s is missing or not a valid path. Correct the endpoint", key);
         return false;
     }
     (void)span_cstr(path, out, PATH_MAX);
@@ -87,7 +87,7 @@ static bool make_staging(struct visit *v)
     }
     v->made_staging = dir >= 0 && mkdirat(dir, name, 0700) == 0;
     if (!v->made_staging && errno != EEXIST) {
-        directory_answer_errno(r, BANK_FAILED, errno, "making staging_dir", v->staging_path);
+        directory_answer_errno(r, BANK_FAILED, errno, "cannot create staging_dir", v->staging_path);
     }
     if (dir >= 0) {
         int err = errno;
@@ -108,7 +108,7 @@ static bool open_staging(struct visit *v)
         v->staging = open_dir(v->staging_path);
     }
     if (v->staging < 0) {
-        directory_answer_errno(r, BANK_FAILED, errno, "opening staging_dir", v->staging_path);
+        directory_answer_errno(r, BANK_FAILED, errno, "cannot open staging_dir", v->staging_path);
         return false;
     }
     return true;
@@ -118,12 +118,11 @@ static bool on_one_device(struct visit *v)
 {
     struct stat staging, drop;
     if (fstat(v->staging, &staging) != 0 || fstat(v->drop, &drop) != 0) {
-        directory_answer_errno(v->request, BANK_FAILED, errno, "looking at", v->drop_path);
+        directory_answer_errno(v->request, BANK_FAILED, errno, "cannot stat", v->drop_path);
         return false;
     }
     if (staging.st_dev != drop.st_dev) {
-        directory_answer_errno(v->request, BANK_FAILED, EXDEV,
-                               "staging_dir and drop_dir must share a file system:", v->staging_path);
+        directory_answer_errno(v->request, BANK_FAILED, EXDEV, "cannot rename files out of", v->staging_path);
         return false;
     }
     return true;
@@ -191,7 +190,7 @@ static bool visit_begin(struct visit *v)
     }
     v->drop = open_dir(v->drop_path);
     if (v->drop < 0) {
-        directory_answer_errno(r, BANK_FAILED, errno, "opening drop_dir", v->drop_path);
+        directory_answer_errno(r, BANK_FAILED, errno, "cannot open drop_dir", v->drop_path);
         return false;
     }
     return open_staging(v) && are_apart(v) && on_one_device(v);
@@ -218,7 +217,7 @@ static void do_create(struct visit *v)
     struct bank_request *r = v->request;
     struct stat drop;
     if (fstat(v->drop, &drop) != 0) {
-        directory_answer_errno(r, BANK_FAILED, errno, "looking at", v->drop_path);
+        directory_answer_errno(r, BANK_FAILED, errno, "cannot stat", v->drop_path);
         return;
     }
     if (!directory_file_create(r, dir_of(v, r->place), path_of(v, r->place), drop.st_gid)) {
@@ -235,7 +234,7 @@ static void do_write(struct visit *v)
     struct bank_request *r = v->request;
     struct stat drop;
     if (fstat(v->drop, &drop) != 0) {
-        directory_answer_errno(r, BANK_FAILED, errno, "looking at", v->drop_path);
+        directory_answer_errno(r, BANK_FAILED, errno, "cannot stat", v->drop_path);
         return;
     }
     if (!pace_is_late(r) && directory_file_create(r, v->drop, v->drop_path, drop.st_gid) &&
@@ -301,7 +300,7 @@ static void do_rename(struct visit *v)
     } else if (errno == ENOENT) {
         r->answer = BANK_ABSENT;
     } else {
-        directory_answer_errno(r, directory_answer_for(errno), errno, "renaming into",
+        directory_answer_errno(r, directory_answer_for(errno), errno, "cannot rename a file into",
                                path_of(v, r->to_place));
     }
 }
@@ -326,7 +325,7 @@ static void do_remove(struct visit *v)
     } else if (errno == ENOENT) {
         r->answer = BANK_ABSENT;
     } else {
-        directory_answer_errno(r, directory_answer_for(errno), errno, "removing a file in",
+        directory_answer_errno(r, directory_answer_for(errno), errno, "cannot remove a file in",
                                path_of(v, r->place));
     }
 }
@@ -338,7 +337,7 @@ static bool probe_create_twice(struct visit *v, const char *name)
     int flags = O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC;
     int fd = openat(v->staging, name, flags, 0600);
     if (fd < 0) {
-        directory_answer_errno(v->request, BANK_FAILED, errno, "creating a file in", v->staging_path);
+        directory_answer_errno(v->request, BANK_FAILED, errno, "cannot create a file in", v->staging_path);
         return false;
     }
     static const uint8_t block[PROBE_BYTES];
@@ -347,7 +346,7 @@ static bool probe_create_twice(struct visit *v, const char *name)
     int err = written >= 0 && written < (ssize_t)sizeof block ? ENOSPC : errno;
     (void)close(fd);
     if (result != 0) {
-        directory_answer_errno(v->request, BANK_FAILED, err, "writing a file in", v->staging_path);
+        directory_answer_errno(v->request, BANK_FAILED, err, "cannot write a file in", v->staging_path);
         return false;
     }
     fd = openat(v->staging, name, flags, 0600);
@@ -355,7 +354,7 @@ static bool probe_create_twice(struct visit *v, const char *name)
         (void)close(fd);
         v->request->found = BANK_CLASS_NONE;
         directory_answer(v->request, BANK_FAILED,
-                         "staging_dir: a name can be created twice: this file system can't be used");
+                         "cannot use this file system: the same name can be created twice in staging_dir");
         return false;
     }
     return true;
@@ -373,13 +372,14 @@ static bool probe_rename(struct visit *v, const char *from, const char *to)
     (void)snprintf(r->to_name, sizeof r->to_name, "%s", to);
     r->to_place = BANK_STAGING;
     if (rename_once(v) != 0) {
-        directory_answer_errno(r, BANK_FAILED, errno, "renaming in", v->staging_path);
+        directory_answer_errno(r, BANK_FAILED, errno, "cannot rename a file in", v->staging_path);
         return false;
     }
     if (probe_is_there(v, from) || !probe_is_there(v, to)) {
         r->found = BANK_CLASS_NONE;
-        directory_answer(r, BANK_FAILED,
-                         "staging_dir: a rename leaves the old name: this file system can't be used");
+        directory_answer(
+            r, BANK_FAILED,
+            "cannot use this file system: the old name still exists after a rename in staging_dir");
         return false;
     }
     return true;
@@ -390,17 +390,17 @@ static bool probe_drop(struct visit *v)
 {
     struct bank_request *r = v->request;
     if (faccessat(v->drop, ".", W_OK | X_OK, AT_EACCESS) != 0) {
-        directory_answer_errno(r, BANK_FAILED, errno, "writing into drop_dir", v->drop_path);
+        directory_answer_errno(r, BANK_FAILED, errno, "cannot write to drop_dir", v->drop_path);
         return false;
     }
     bool is_done = flush_dir(v, v->staging) == 0 && flush_dir(v, v->drop) == 0;
     if (!is_done && !is_unable_to_flush(errno)) {
-        directory_answer_errno(r, BANK_FAILED, errno, "flushing the directory", v->drop_path);
+        directory_answer_errno(r, BANK_FAILED, errno, "cannot fsync the directory", v->drop_path);
         return false;
     }
-    bank_found(r, is_done ? BANK_CLASS_FULL : BANK_CLASS_HOLD,
-               is_done ? ""
-                       : "this file system can't flush directories: a delivery may be undone by its power");
+    bank_found(
+        r, is_done ? BANK_CLASS_FULL : BANK_CLASS_HOLD,
+        is_done ? "" : "this file system cannot fsync directories, so a power failure could undo an upload");
     return true;
 }
 
@@ -466,7 +466,7 @@ static void act(struct visit *v)
         break;
     case BANK_KEYS:
         directory_answer(v->request, BANK_FAILED,
-                         "a directory has no keys: this is for endpoints at servers");
+                         "a directory endpoint has no host keys. Only SFTP endpoints have them");
         break;
     case BANK_ENCRYPT: /* Not asked of an endpoint (carrier.c). */
     case BANK_UNPACK:

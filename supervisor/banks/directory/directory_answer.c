@@ -16,23 +16,23 @@ static const char *advice(int err)
     switch (err) {
     case ENOSPC:
     case EDQUOT:
-        return "free space there";
+        return "Free up disk space";
     case EACCES:
     case EPERM:
-        return "give this node's user the right to write there";
+        return "Give this node's user write permission";
     case EROFS:
-        return "mount it writable";
+        return "Mount it read-write";
     case ENOENT:
     case ENOTDIR:
-        return "create or mount it, or correct the endpoint";
+        return "Create or mount it, or correct the endpoint";
     case EXDEV:
-        return "put staging_dir on the file system of drop_dir";
+        return "Put staging_dir and drop_dir on the same file system";
     case EIO:
     case ESTALE:
     case ETIMEDOUT:
-        return "look at the disk or mount";
+        return "Check the disk or mount";
     default:
-        return "look at that place, then it goes on by itself";
+        return "Check the directory. The node retries automatically";
     }
 }
 
@@ -41,7 +41,7 @@ void directory_answer_errno(struct bank_request *r, enum bank_answer answer, int
 {
     const char *why = strerrordesc_np(err);
     r->answer = answer;
-    (void)snprintf(r->text, sizeof r->text, "%s %.100s: %s: %s", what, where,
+    (void)snprintf(r->text, sizeof r->text, "%s %.100s: %s. %s", what, where,
                    why != NULL ? why : "unknown error", advice(err));
 }
 

@@ -71,7 +71,7 @@ static bool is_content_right(struct bank_request *r, int dir, const char *path)
     struct bytes found = BYTES_NONE;
     bool right = false;
     if (read_all(dir, r->name, r->data.n, &found) != 0) {
-        directory_answer_errno(r, BANK_DOUBT, errno, "reading back a file in", path);
+        directory_answer_errno(r, BANK_DOUBT, errno, "cannot read back a file in", path);
     } else if (r->endpoint->confirm == CONFIRM_READBACK) {
         right = span_eq(span_bytes(&found), r->data);
     } else {
@@ -80,7 +80,7 @@ static bool is_content_right(struct bank_request *r, int dir, const char *path)
     }
     if (!right && r->text[0] == '\0') {
         directory_answer(r, BANK_DOUBT,
-                         "what was written and what is read back differ: look at the disk or mount");
+                         "the data read back differs from the data written. Check the disk or mount");
     }
     bytes_release(&found);
     return right;
@@ -94,11 +94,12 @@ static bool is_confirmed(struct bank_request *r, int dir, const char *path)
         return true;
     case CONFIRM_SIZE:
         if (fstatat(dir, r->name, &st, AT_SYMLINK_NOFOLLOW) != 0) {
-            directory_answer_errno(r, BANK_DOUBT, errno, "looking at a file in", path);
+            directory_answer_errno(r, BANK_DOUBT, errno, "cannot stat a file in", path);
             return false;
         }
         if ((uint64_t)st.st_size != r->data.n) {
-            directory_answer(r, BANK_DOUBT, "the size after writing differs: look at the disk or mount");
+            directory_answer(r, BANK_DOUBT,
+                             "the file has the wrong size after writing. Check the disk or mount");
             return false;
         }
         return true;
@@ -154,17 +155,17 @@ bool directory_file_create(struct bank_request *r, int dir, const char *path, gi
     int fd = openat(dir, r->name, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode);
     if (fd < 0) {
         directory_answer_errno(r, errno == EEXIST ? BANK_EXISTS : directory_answer_for(errno), errno,
-                               "creating a file in", path);
+                               "cannot create a file in", path);
         return false;
     }
     if (give_group(fd, group, mode) != 0) { /* Before the flush, which makes it last. */
-        directory_answer_errno(r, BANK_DOUBT, errno, "giving the group of drop_dir to a file in", path);
+        directory_answer_errno(r, BANK_DOUBT, errno, "cannot set the group of a file in", path);
         (void)close(fd);
         take_away(r, dir);
         return false;
     }
     if (write_and_flush(fd, r) != 0) {
-        directory_answer_errno(r, BANK_DOUBT, errno, "writing a file in", path);
+        directory_answer_errno(r, BANK_DOUBT, errno, "cannot write a file in", path);
         take_away(r, dir);
         return false;
     }

@@ -30,7 +30,7 @@ void directory_stat(struct bank_request *r, int in, const char *path)
     } else if (errno == ENOENT) {
         r->answer = BANK_ABSENT;
     } else {
-        directory_answer_errno(r, directory_answer_for(errno), errno, "looking for a file in", path);
+        directory_answer_errno(r, directory_answer_for(errno), errno, "cannot check for a file in", path);
     }
 }
 
@@ -96,7 +96,7 @@ void directory_read(struct bank_request *r, int in, const char *path)
         r->answer = BANK_ABSENT;
     } else if (err != 0) {
         bytes_release(&r->content);
-        directory_answer_errno(r, directory_answer_for(err), err, "reading a file in", path);
+        directory_answer_errno(r, directory_answer_for(err), err, "cannot read a file in", path);
     } else {
         r->answer = BANK_OK;
     }

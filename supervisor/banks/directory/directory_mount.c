@@ -40,14 +40,15 @@ static struct directory_mount judge(struct span type, struct span options)
 {
     for (size_t i = 0; i < sizeof object_stores / sizeof object_stores[0]; i++) {
         if (span_is(type, object_stores[i])) {
-            return (struct directory_mount){BANK_CLASS_HOLD,
-                                            "its file system is an object store, which renames by copying"};
+            return (struct directory_mount){
+                BANK_CLASS_HOLD,
+                "the file system is an object store, where a rename is a copy and is not atomic"};
         }
     }
     if ((span_is(type, "nfs") || span_is(type, "nfs4")) && is_caching_absence(options)) {
         return (struct directory_mount){BANK_CLASS_FULL,
-                                        "NFS remembers names that were absent: mount it with "
-                                        "lookupcache=positive on every node, so that all see the same"};
+                                        "NFS caches missing names. Mount it with lookupcache=positive on "
+                                        "every node, so that all nodes see the same files"};
     }
     return nothing_known;
 }

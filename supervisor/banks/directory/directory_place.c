@@ -79,16 +79,16 @@ static void say_not_allowed(const struct allowed *allowed, const char *key, char
     char list[128];
     allowed_list(allowed, list, sizeof list);
     (void)snprintf(why, why_size,
-                   "%s lies, whatever its name says, in none of the directories that endpoints may use on "
-                   "this node (%s): put it there, or name its directory under allowed_dirs in the node file",
+                   "%s resolves to a path outside the directories that endpoints may use on this node (%s). "
+                   "Move it, or add it to allowed_dirs in the node file",
                    key, list);
 }
 
 static void say_data(const char *key, char *why, size_t why_size)
 {
     (void)snprintf(why, why_size,
-                   "%s lies in the data directory of a node: what the bank does there could take the "
-                   "store with it; put it elsewhere",
+                   "%s is inside a node's data directory, where the bank could damage the store. Choose a "
+                   "different directory",
                    key);
 }
 
@@ -112,20 +112,19 @@ bool directory_places_are_sound(const struct allowed *allowed, int staging, int 
     struct above of_staging, of_drop;
 
     if (fstat(staging, &s) != 0 || fstat(drop, &d) != 0) {
-        (void)snprintf(why, why_size, "its directories cannot be looked at");
+        (void)snprintf(why, why_size, "cannot stat the endpoint's directories");
         return false;
     }
     of_staging = look_above_ours(staging, &d, allowed);
     of_drop = look_above_ours(drop, &s, allowed);
     if (is_same(&s, &d)) {
         (void)snprintf(why, why_size,
-                       "staging_dir is drop_dir under another name: the bank would take files that are half "
-                       "written; give staging_dir a directory of its own");
+                       "staging_dir and drop_dir are the same directory, so the bank could pick up partial "
+                       "files. Give staging_dir its own directory");
     } else if (of_staging.meets) {
         (void)snprintf(
             why, why_size,
-            "staging_dir lies inside drop_dir: the bank would see files that are half written; put "
-            "it beside drop_dir");
+            "staging_dir is inside drop_dir, so the bank could see partial files. Put it next to drop_dir");
     } else if (of_staging.is_data || of_drop.is_data) {
         say_data(of_drop.is_data ? "drop_dir" : "staging_dir", why, why_size);
     } else if (!of_staging.is_allowed || !of_drop.is_allowed) {

@@ -150,7 +150,7 @@ static size_t on_send(char *out, size_t size, size_t count, void *arg)
     struct ftp_line *l = arg;
     struct span part = pace_next(&l->pace, size * count);
     if (l->pace.is_withdrawn) {
-        (void)snprintf(l->why, sizeof l->why, "not written to its end: nobody waits for it any more");
+        (void)snprintf(l->why, sizeof l->why, "the request was canceled before the write finished");
         return CURL_READFUNC_ABORT;
     }
     if (part.n > 0) {
@@ -189,7 +189,7 @@ static void note_error(struct ftp_line *l, CURLcode code)
         return;
     }
     if (code == CURLE_ABORTED_BY_CALLBACK || code == CURLE_OPERATION_TIMEDOUT) {
-        (void)snprintf(l->why, sizeof l->why, "no answer within request_timeout");
+        (void)snprintf(l->why, sizeof l->why, "no response within request_timeout");
         return;
     }
     (void)snprintf(l->why, sizeof l->why, "%s", l->error[0] != '\0' ? l->error : curl_easy_strerror(code));

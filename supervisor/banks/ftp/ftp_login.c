@@ -28,7 +28,7 @@ static bool login_file(const struct login *g, struct span name, CURLoption optio
         return false;
     }
     if (access(path, R_OK) != 0) {
-        (void)snprintf(g->why, g->why_size, "%.*s is not in secrets_dir or can't be read: put it there",
+        (void)snprintf(g->why, g->why_size, "cannot read %.*s in secrets_dir. Put a readable file there",
                        (int)name.n, (const char *)name.p);
         return false;
     }
@@ -81,16 +81,18 @@ static const struct login_trouble {
     CURLcode code;
     const char *what, *said, *advice;
 } troubles[] = {
-    {CURLE_USE_SSL_FAILED, "agreeing on TLS with", "it offers none",
-     "nothing was sent; ask the bank, or is it tls: implicit?"},
-    {CURLE_PEER_FAILED_VERIFICATION, "looking at the certificate of", NULL,
-     "nothing was sent; ask the bank for its new one, or set ca"},
-    {CURLE_SSL_CONNECT_ERROR, "agreeing on TLS with", NULL,
-     "is it tls: explicit or implicit? does the bank want a certificate of ours?"},
-    {CURLE_SSL_CACERT_BADFILE, "preparing TLS for", NULL, "correct the file ca in secrets_dir of this node"},
-    {CURLE_SSL_CERTPROBLEM, "preparing TLS for", NULL,
-     "correct the files certificate, key and passphrase in secrets_dir of this node"},
-    {CURLE_OK, "logging in at", NULL, "is it an FTP server? ask the bank, or correct host, port and tls"},
+    {CURLE_USE_SSL_FAILED, "cannot negotiate TLS with", "the server does not offer TLS",
+     "Nothing was sent. Try tls: implicit, or ask the bank"},
+    {CURLE_PEER_FAILED_VERIFICATION, "cannot verify the certificate of", NULL,
+     "Nothing was sent. Ask the bank for its new certificate, or set ca"},
+    {CURLE_SSL_CONNECT_ERROR, "cannot negotiate TLS with", NULL,
+     "Check tls (explicit or implicit), and whether the bank requires a client certificate"},
+    {CURLE_SSL_CACERT_BADFILE, "cannot set up TLS for", NULL,
+     "Correct the ca file in this node's secrets_dir"},
+    {CURLE_SSL_CERTPROBLEM, "cannot set up TLS for", NULL,
+     "Correct the certificate, key and passphrase files in this node's secrets_dir"},
+    {CURLE_OK, "cannot log in to", NULL,
+     "Check that host, port and tls point to an FTP server, or ask the bank"},
 };
 
 /* libcurl has one sentence for all that is wrong with a certificate, and GnuTLS's bits beside it. */
@@ -99,10 +101,10 @@ static const char *certificate_trouble(struct ftp_line *l)
     static const struct {
         long bit; /* enum gnutls_certificate_status_t */
         const char *text;
-    } rows[] = {{1 << 10, "it is expired"},
+    } rows[] = {{1 << 10, "it has expired"},
                 {1 << 9, "it is not valid yet"},
                 {1 << 5, "it was revoked"},
-                {1 << 6, "nobody who is trusted here has signed it"}};
+                {1 << 6, "it is not signed by a trusted CA"}};
     long found = 0;
     (void)curl_easy_getinfo(l->curl, CURLINFO_SSL_VERIFYRESULT, &found);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -119,12 +121,11 @@ static void say_failed(const struct login *g, CURLcode code)
     const struct ftp_settings *s = g->settings;
     const struct login_trouble *t = troubles;
     if (code == CURLE_LOGIN_DENIED) {
-        (void)snprintf(
-            g->why, g->why_size,
-            "%.*s port %u refused user %.*s: correct user, or the file %.*s in secrets_dir of this "
-            "node",
-            tcp_shown(s->host), (const char *)s->host.p, s->port, (int)s->user.n, (const char *)s->user.p,
-            (int)s->password.n, (const char *)s->password.p);
+        (void)snprintf(g->why, g->why_size,
+                       "%.*s port %u rejected the login of user %.*s. Correct the user, or the password file "
+                       "%.*s in this node's secrets_dir",
+                       tcp_shown(s->host), (const char *)s->host.p, s->port, (int)s->user.n,
+                       (const char *)s->user.p, (int)s->password.n, (const char *)s->password.p);
         return;
     }
     while (t->code != code && t->code != CURLE_OK) {
@@ -135,10 +136,10 @@ static void say_failed(const struct login *g, CURLcode code)
     const char *files = strstr(said, " CAfile:"); /* Paths of this node, which follow. */
     size_t n = files != NULL ? (size_t)(files - said) : strlen(said);
     if (tcp_now_ms() >= g->line->deadline_ms) {
-        said = "no answer within connect_timeout";
+        said = "no response within connect_timeout";
         n = strlen(said);
     }
-    (void)snprintf(g->why, g->why_size, "%s %.*s port %u: %.*s: %s", t->what, tcp_shown(s->host),
+    (void)snprintf(g->why, g->why_size, "%s %.*s port %u: %.*s. %s", t->what, tcp_shown(s->host),
                    (const char *)s->host.p, s->port, n < 100 ? (int)n : 100, said, t->advice);
 }
 
@@ -173,7 +174,8 @@ static bool give_socket(const struct login *g, struct curl_slist **out)
     }
     if (getpeername(l->control, (struct sockaddr *)&a, &size) != 0 ||
         getnameinfo((struct sockaddr *)&a, size, peer, sizeof peer, NULL, 0, NI_NUMERICHOST) != 0) {
-        (void)snprintf(g->why, g->why_size, "%.*s port %u: the connection ended at once: ask the bank",
+        (void)snprintf(g->why, g->why_size,
+                       "cannot connect to %.*s port %u: the connection closed immediately. Ask the bank",
                        tcp_shown(way.host), (const char *)way.host.p, way.port);
         return false;
     }

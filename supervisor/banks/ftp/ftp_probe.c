@@ -26,7 +26,8 @@ static bool are_apart(struct ftp_visit *w)
     if (!ftp_is_done(&replies[0]) || !ftp_is_done(&replies[2])) {
         bool is_drop = ftp_is_done(&replies[0]);
         ftp_visit_say(w, BANK_FAILED, &replies[is_drop ? 2 : 0],
-                      is_drop ? "going to drop_dir" : "going to staging_dir", is_drop ? w->drop : w->staging);
+                      is_drop ? "cannot open drop_dir" : "cannot open staging_dir",
+                      is_drop ? w->drop : w->staging);
         return false;
     }
     if (!ftp_path_read(replies[1].text, staging, sizeof staging) ||
@@ -37,8 +38,8 @@ static bool are_apart(struct ftp_visit *w)
     n -= n > 0 && drop[n - 1] == '/'; /* The root, which all lies in. */
     if (strncmp(staging, drop, n) == 0 && (staging[n] == '\0' || staging[n] == '/')) {
         ftp_visit_answer(w->request, BANK_FAILED,
-                         "staging_dir is drop_dir or lies inside it: the bank would take files that are half "
-                         "written; put it beside drop_dir");
+                         "staging_dir is the same as drop_dir or inside it, so the bank could pick up "
+                         "partial files. Put it next to drop_dir");
         return false;
     }
     return true;
@@ -52,7 +53,7 @@ static bool can_look(struct ftp_visit *w, enum bank_place place, const char *nam
         return true;
     }
     if (w->request->answer == BANK_OK) {
-        return refuse(w, "a name that was removed or never made is there: this server can't be used");
+        return refuse(w, "cannot use this server: it reports a file that was removed or never created");
     }
     return false;
 }
@@ -64,15 +65,16 @@ static bool probe_rename(struct ftp_visit *w, const char *name, const char *to)
     struct ftp_reply replies[2];
     ftp_visit_rename(w, BANK_STAGING, name, BANK_STAGING, to, replies);
     if (!ftp_line_stands(w->line)) {
-        ftp_visit_say(w, BANK_FAILED, &replies[1], "renaming in", w->staging);
+        ftp_visit_say(w, BANK_FAILED, &replies[1], "cannot rename a file in", w->staging);
         return false;
     }
     if (!ftp_is_done(&replies[1])) {
         const struct ftp_reply *refused = replies[0].code >= 400 ? &replies[0] : &replies[1];
         r->found = BANK_CLASS_DIRECT;
-        (void)snprintf(r->text, sizeof r->text,
-                       "the server renames nothing (\"%d %.60s\"): a file is written where the bank takes it",
-                       refused->code, refused->text);
+        (void)snprintf(
+            r->text, sizeof r->text,
+            "the server does not allow renames (\"%d %.60s\"), so files are written directly to drop_dir",
+            refused->code, refused->text);
         return true;
     }
     if (!can_look(w, BANK_STAGING, name)) {
@@ -80,13 +82,12 @@ static bool probe_rename(struct ftp_visit *w, const char *name, const char *to)
     }
     ftp_visit_look(w, BANK_STAGING, to);
     if (r->answer != BANK_OK || r->size_bytes != PROBE_BYTES) {
-        return refuse(w, "a rename loses the file: this server can't be used");
+        return refuse(w, "cannot use this server: the file is missing after a rename");
     }
     r->found = BANK_CLASS_HOLD;
-    ftp_visit_answer(
-        r, BANK_OK,
-        "FTP promises neither that a rename is one step nor that it outlives the server's power: "
-        "a doubt is looked into, and may need a person");
+    ftp_visit_answer(r, BANK_OK,
+                     "FTP does not guarantee that a rename is atomic or survives a power failure, so an "
+                     "upload with an unknown outcome may need an operator");
     return true;
 }
 
@@ -95,7 +96,7 @@ static void warn_of_clear_text(struct ftp_visit *w)
     struct bank_request *r = w->request;
     size_t n = strlen(r->text);
     if (r->endpoint->ftp.tls == FTP_TLS_NONE) {
-        (void)snprintf(r->text + n, sizeof r->text - n, "; password and payments go in clear");
+        (void)snprintf(r->text + n, sizeof r->text - n, "; the password and payments are sent unencrypted");
     }
 }
 
@@ -107,7 +108,7 @@ void ftp_visit_probe(struct ftp_visit *w)
     (void)snprintf(to, sizeof to, "%.*s.2", BANK_NAME_SIZE - 3, r->name);
     if (r->endpoint->rename == RENAME_NONE) { /* Every file that is tried there is taken for one of ours. */
         if (can_look(w, BANK_DROP, r->name)) {
-            bank_found(r, BANK_CLASS_DIRECT, "its setting rename says so");
+            bank_found(r, BANK_CLASS_DIRECT, "the endpoint's rename setting selects this class");
             warn_of_clear_text(w);
         }
         return;

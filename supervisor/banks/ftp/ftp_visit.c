@@ -19,16 +19,16 @@ static const char *advice(int code)
     switch (code) {
     case 452:
     case 552:
-        return "is the server's disk full? ask the bank to free space";
+        return "The server's disk may be full. Ask the bank to free up space";
     case 425:
     case 426:
     case 522:
-        return "does the server want data connections to continue the TLS session? ask the bank for TLS 1.2";
+        return "The server may require TLS session reuse on data connections. Ask the bank for TLS 1.2";
     case 550:
     case 553:
-        return "ask the bank for the directory or the right, or correct the endpoint";
+        return "Ask the bank for the directory or for permission, or correct the endpoint";
     default:
-        return "ask the bank, then it goes on by itself";
+        return "Ask the bank. The node retries automatically";
     }
 }
 
@@ -40,11 +40,11 @@ void ftp_visit_say(struct ftp_visit *w, enum bank_answer a, const struct ftp_rep
         const char *why = w->line != NULL ? ftp_line_why(w->line) : "";
         r->answer = reply->is_asked ? BANK_DOUBT : a;
         (void)snprintf(r->text, sizeof r->text, "%s %.80s: %.120s", what, where,
-                       why[0] != '\0' ? why : "the connection ended");
+                       why[0] != '\0' ? why : "the connection closed");
         return;
     }
     r->answer = a;
-    (void)snprintf(r->text, sizeof r->text, "%s %.60s: the server says \"%d %.48s\": %s", what, where,
+    (void)snprintf(r->text, sizeof r->text, "%s %.60s: the server replied \"%d %.48s\". %s", what, where,
                    reply->code, reply->text, advice(reply->code));
 }
 
@@ -134,12 +134,12 @@ static void look_closer(struct ftp_visit *w, enum bank_place place, const char *
     ftp_names_end(&s.names);
     if (!ftp_is_done(&replies[0])) {
         ftp_visit_say(w, BANK_FAILED, &replies[0],
-                      place == BANK_DROP ? "going to drop_dir" : "going to staging_dir", dir);
+                      place == BANK_DROP ? "cannot open drop_dir" : "cannot open staging_dir", dir);
     } else if (!ftp_is_done(&replies[1]) || !ftp_line_stands(w->line)) {
         ftp_visit_say(w, BANK_FAILED, &replies[1], "listing", dir);
     } else if (s.is_found) {
         ftp_visit_answer(w->request, BANK_DOUBT,
-                         "the server lists the file and does not tell its size: it is looked at again");
+                         "the server lists the file but does not report its size. The node will check again");
     } else {
         w->request->answer = BANK_ABSENT;
     }
@@ -151,12 +151,12 @@ void ftp_visit_look(struct ftp_visit *w, enum bank_place place, const char *name
     struct ftp_reply reply = ftp_visit_ask(w, "SIZE", place, name);
     r->text[0] = '\0';
     if (!ftp_visit_is_connected(w)) {
-        ftp_visit_say(w, BANK_DOUBT, &reply, "looking for a file in", ftp_visit_dir(w, place));
+        ftp_visit_say(w, BANK_DOUBT, &reply, "cannot check for a file in", ftp_visit_dir(w, place));
     } else if (!ftp_is_done(&reply)) {
         look_closer(w, place, name);
     } else if (!ftp_size_read(reply.text, &r->size_bytes)) {
         ftp_visit_answer(r, BANK_DOUBT,
-                         "the server tells a size that is no number: this server can't be used");
+                         "cannot use this server: it reports a file size that is not a number");
     } else {
         r->answer = BANK_OK;
     }
@@ -168,7 +168,7 @@ bool ftp_visit_drop(struct ftp_visit *w)
 {
     struct ftp_reply reply = ftp_visit_ask_path(w, "CWD", w->drop);
     if (!ftp_is_done(&reply)) {
-        ftp_visit_say(w, BANK_FAILED, &reply, "going to drop_dir", w->drop);
+        ftp_visit_say(w, BANK_FAILED, &reply, "cannot open drop_dir", w->drop);
     }
     return ftp_is_done(&reply);
 }
@@ -188,7 +188,7 @@ bool ftp_visit_staging(struct ftp_visit *w)
         reply = ftp_visit_ask_path(w, "MKD", w->staging);
     }
     if (!ftp_is_done(&reply)) {
-        ftp_visit_say(w, BANK_FAILED, &reply, "making staging_dir", w->staging);
+        ftp_visit_say(w, BANK_FAILED, &reply, "cannot create staging_dir", w->staging);
     }
     return ftp_is_done(&reply);
 }
@@ -213,7 +213,7 @@ bool ftp_visit_store(struct ftp_visit *w, enum bank_place place, const char *nam
     ftp_visit_path(w, place, name, path);
     ftp_line_store(w->line, path, r, data, &reply);
     if (!ftp_is_done(&reply) || !ftp_line_stands(w->line)) {
-        ftp_visit_say(w, reply.is_asked ? BANK_DOUBT : BANK_FAILED, &reply, "writing a file in",
+        ftp_visit_say(w, reply.is_asked ? BANK_DOUBT : BANK_FAILED, &reply, "cannot write a file in",
                       ftp_visit_dir(w, place));
         if (reply.is_asked) {
             take_away(w, place, name);
@@ -226,14 +226,14 @@ bool ftp_visit_store(struct ftp_visit *w, enum bank_place place, const char *nam
         return true; /* The bank has taken it. */
     }
     if (!ftp_is_done(&reply) || !ftp_size_read(reply.text, &size_bytes)) {
-        ftp_visit_say(w, BANK_DOUBT, &reply, "asking for the size of a file in", ftp_visit_dir(w, place));
+        ftp_visit_say(w, BANK_DOUBT, &reply, "cannot get the size of a file in", ftp_visit_dir(w, place));
         return false;
     }
     if (size_bytes != data.n) {
         r->answer = BANK_DOUBT;
         (void)snprintf(r->text, sizeof r->text,
-                       "writing a file in %.80s: the server said that all came and has %llu of %zu bytes: it "
-                       "is sent again by itself",
+                       "cannot write a file in %.80s: the server reported success but has only %llu of %zu "
+                       "bytes. The node retries automatically",
                        ftp_visit_dir(w, place), (unsigned long long)size_bytes, data.n);
         take_away(w, place, name);
         return false;

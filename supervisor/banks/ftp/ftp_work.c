@@ -36,11 +36,11 @@ static bool is_content_right(struct ftp_visit *w)
     ftp_line_read(w->line, path, 0, read_part, &x, &reply);
     if (!x.is_right || (ftp_is_done(&reply) && x.wanted.n > 0)) {
         ftp_visit_answer(r, BANK_DOUBT,
-                         "what was written and what is read back differ: ask the bank about its disk");
+                         "the data read back differs from the data written. Ask the bank to check its disk");
         return false;
     }
     if (!ftp_is_done(&reply)) {
-        ftp_visit_say(w, BANK_DOUBT, &reply, "reading back a file in", ftp_visit_dir(w, r->place));
+        ftp_visit_say(w, BANK_DOUBT, &reply, "cannot read back a file in", ftp_visit_dir(w, r->place));
     }
     return ftp_is_done(&reply);
 }
@@ -65,7 +65,7 @@ static void do_create(struct ftp_visit *w)
         struct ftp_reply reply = ftp_visit_ask(w, "SIZE", r->place, r->name);
         r->answer = ftp_is_done(&reply) ? BANK_EXISTS : BANK_ABSENT;
         if (!ftp_visit_is_connected(w)) {
-            ftp_visit_say(w, BANK_DOUBT, &reply, "looking for a file in", w->staging);
+            ftp_visit_say(w, BANK_DOUBT, &reply, "cannot check for a file in", w->staging);
         }
     } else {
         ftp_visit_look(w, r->place, r->name);
@@ -108,7 +108,7 @@ static void do_rename(struct ftp_visit *w)
     }
     /* Some servers rename by copying: what was refused halfway is not known to have changed nothing. */
     bool is_untouched = replies[0].code >= 400 || !replies[1].is_asked;
-    ftp_visit_say(w, is_untouched ? BANK_FAILED : BANK_DOUBT, refused, "renaming into",
+    ftp_visit_say(w, is_untouched ? BANK_FAILED : BANK_DOUBT, refused, "cannot rename a file into",
                   ftp_visit_dir(w, r->to_place));
 }
 
@@ -124,7 +124,7 @@ static void do_remove(struct ftp_visit *w)
         ftp_visit_look(w, r->place, r->name);
     }
     if (reply.code == 0 || r->answer == BANK_OK) {
-        ftp_visit_say(w, BANK_FAILED, &reply, "removing a file in", ftp_visit_dir(w, r->place));
+        ftp_visit_say(w, BANK_FAILED, &reply, "cannot remove a file in", ftp_visit_dir(w, r->place));
     }
 }
 
@@ -194,7 +194,7 @@ static void do_read(struct ftp_visit *w)
     ftp_line_read(w->line, path, r->from, content_part, r, &reply);
     if (!ftp_is_done(&reply) && !r->is_cut) { /* Cut off by us: that is all that is wanted. */
         bytes_release(&r->content);
-        ftp_visit_say(w, BANK_FAILED, &reply, "reading a file in", ftp_visit_dir(w, r->place));
+        ftp_visit_say(w, BANK_FAILED, &reply, "cannot read a file in", ftp_visit_dir(w, r->place));
     }
 }
 
@@ -215,13 +215,13 @@ static bool take_dir(struct ftp_visit *w, struct span dir, const char *key, char
     r->answer = BANK_FAILED;
     if (dir.n == 0 || dir.n > PATH_SIZE_MAX || memchr(dir.p, 0, dir.n) != NULL) {
         (void)snprintf(r->text, sizeof r->text,
-                       "the endpoint's %s is missing or no path: correct the endpoint", key);
+                       "the endpoint's %s is missing or not a valid path. Correct the endpoint", key);
         return false;
     }
     (void)span_cstr(dir, text, sizeof text);
     if (text[0] != '/' && home[0] != '/') {
         (void)snprintf(r->text, sizeof r->text,
-                       "the server does not say where it puts the user: give %s as a path that begins with /",
+                       "the server does not report the user's home directory. Set %s to an absolute path",
                        key);
         return false;
     }
@@ -279,7 +279,8 @@ void ftp_work(struct ftp_visit *w)
         do_read(w);
         break;
     case BANK_KEYS:
-        ftp_visit_answer(r, BANK_FAILED, "an FTP server has no host key: ftps knows it by its certificate");
+        ftp_visit_answer(r, BANK_FAILED,
+                         "an FTP server has no host key. FTPS identifies the server by its certificate");
         break;
     case BANK_ENCRYPT: /* Not asked of an endpoint (carrier.c). */
     case BANK_UNPACK:

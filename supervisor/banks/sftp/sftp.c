@@ -32,7 +32,7 @@ static struct sftp_session *session_open(struct bank_request *r, const struct ba
     x->line = line;
     sftp_init(&x->sftp, ssh_line_stream(line));
     if (sftp_begin(&x->sftp) != SFTP_OK) {
-        (void)snprintf(r->text, sizeof r->text, "beginning SFTP: %s%s%s", x->sftp.text,
+        (void)snprintf(r->text, sizeof r->text, "cannot start SFTP: %s%s%s", x->sftp.text,
                        ssh_line_why(line)[0] != '\0' ? ": " : "", ssh_line_why(line));
         sftp_hang_up(x);
         return NULL;
@@ -74,7 +74,7 @@ void sftp_execute(struct bank_request *r, void **session, const struct bank_node
     x->used_ms = tcp_now_ms();
     if (x->sftp.is_broken) {
         const char *why = ssh_line_why(x->line);
-        (void)snprintf(r->text, sizeof r->text, "%.*s: %s: it is looked at again by itself",
+        (void)snprintf(r->text, sizeof r->text, "lost the connection to %.*s: %s. The node will check again",
                        tcp_shown(r->endpoint->sftp.host), (const char *)r->endpoint->sftp.host.p,
                        why[0] != '\0' ? why : x->sftp.text);
         sftp_hang_up(x);

@@ -90,7 +90,7 @@ void sftp_packet_send(struct sftp *s)
 {
     be32_put(s->out.p, (uint32_t)(s->out.n - 4));
     if (!s->is_broken && !s->stream.write(s->stream.impl, s->out.p, s->out.n)) {
-        (void)sftp_broken(s, "the connection broke while a request was sent");
+        (void)sftp_broken(s, "the connection was lost while sending a request");
     }
 }
 
@@ -130,7 +130,7 @@ static bool read_all(struct sftp *s, uint8_t *p, size_t n)
         size_t got = s->stream.read(s->stream.impl, p, n);
         CHECK(got <= n);
         if (got == 0) {
-            (void)sftp_broken(s, "the connection broke while an answer was awaited");
+            (void)sftp_broken(s, "the connection was lost while waiting for a response");
             return false;
         }
         p += got;
@@ -147,9 +147,8 @@ bool sftp_packet_receive(struct sftp *s, uint8_t *kind, struct span *body)
     }
     uint32_t n = be32_get(length);
     if (n < 5 || n > SFTP_PACKET_MAX_BYTES) { /* Text of a login script is a length of a gigabyte, too. */
-        (void)sftp_broken(s,
-                          "the server's answer is not SFTP: its sftp subsystem is missing, or a login script "
-                          "of this user prints text");
+        (void)sftp_broken(s, "the server's response is not SFTP. Its sftp subsystem is missing, or this "
+                             "user's login script prints text");
         return false;
     }
     bytes_clear(&s->in);
@@ -222,14 +221,14 @@ static void answer_receive(struct sftp *s)
     }
     struct sftp_call *c = call_take(s, sftp_take_u32(&body));
     if (c == NULL) {
-        (void)sftp_broken(s, "the server answered what was not asked");
+        (void)sftp_broken(s, "the server sent an unexpected response");
         return;
     }
     if (kind == FXP_STATUS) {
         uint32_t code = sftp_take_u32(&body);
         c->status = status_of(code);
         if (body.p == NULL || (c->wants != 0 && c->status == SFTP_OK)) {
-            c->status = sftp_broken(s, "the server answered with a status that makes no sense");
+            c->status = sftp_broken(s, "the server sent an invalid status");
         } else if (c->status != SFTP_OK) {
             take_text(s, code, body);
         }
@@ -237,10 +236,10 @@ static void answer_receive(struct sftp *s)
         c->status = SFTP_OK;
         c->take(c, &body);
         if (body.p == NULL) {
-            c->status = sftp_broken(s, "the server's answer is malformed");
+            c->status = sftp_broken(s, "the server's response is malformed");
         }
     } else {
-        c->status = sftp_broken(s, "the server answered with another kind of packet than was asked for");
+        c->status = sftp_broken(s, "the server sent an unexpected packet type");
     }
     c->is_done = true;
 }

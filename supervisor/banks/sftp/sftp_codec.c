@@ -83,7 +83,7 @@ static enum sftp_status limits_ask(struct sftp *s)
     }
     s->packet_bytes = least(l.packet, SFTP_PACKET_MAX_BYTES);
     if (s->packet_bytes < 2 * PACKET_OVERHEAD) {
-        return sftp_broken(s, "the server takes no packets of a useful size");
+        return sftp_broken(s, "the server's maximum packet size is too small");
     }
     uint32_t data = s->packet_bytes - PACKET_OVERHEAD;
     data = data < BANK_PIECE_BYTES ? data : BANK_PIECE_BYTES;
@@ -100,14 +100,14 @@ enum sftp_status sftp_begin(struct sftp *s)
     sftp_packet_send(s);
     if (s->is_broken) { /* A forced command may end before the first request reaches it. */
         (void)snprintf(s->text, sizeof s->text,
-                       "the server ended the session at once: what it runs for this user is not SFTP");
+                       "the server closed the session immediately. It does not run SFTP for this user");
         return SFTP_BROKEN;
     }
     if (!sftp_packet_receive(s, &kind, &body)) {
         return SFTP_BROKEN;
     }
     if (kind != FXP_VERSION || sftp_take_u32(&body) != VERSION) {
-        return sftp_broken(s, "the server does not speak version 3 of SFTP");
+        return sftp_broken(s, "the server does not support SFTP version 3");
     }
     while (body.n > 0) {
         struct span name = sftp_take_string(&body);
@@ -422,7 +422,7 @@ enum sftp_status sftp_realpath(struct sftp *s, const char *path, char *out, size
 
 static enum sftp_status not_offered(struct sftp *s, const char *what)
 {
-    (void)snprintf(s->text, sizeof s->text, "the server does not offer %s", what);
+    (void)snprintf(s->text, sizeof s->text, "the server does not support %s", what);
     return SFTP_UNSUPPORTED;
 }
 

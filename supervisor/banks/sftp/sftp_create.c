@@ -44,7 +44,7 @@ static bool create_new(struct making *m)
     if (status == SFTP_NO_SUCH_FILE && r->place == BANK_STAGING) {
         /* Staging is on the file system of drop_dir: where both are gone it is not mounted, and
          * what was made there would hide beneath it. */
-        if (!sftp_visit_is_dir_there(w, "looking at drop_dir", w->drop) || !sftp_visit_make_staging(w)) {
+        if (!sftp_visit_is_dir_there(w, "cannot access drop_dir", w->drop) || !sftp_visit_make_staging(w)) {
             return false;
         }
         status = create_once(m);
@@ -53,7 +53,7 @@ static bool create_new(struct making *m)
         return true;
     }
     /* An open that was refused has made nothing, whatever the reason. */
-    sftp_visit_say(w, BANK_FAILED, status, "creating a file in", sftp_visit_dir(w, r->place));
+    sftp_visit_say(w, BANK_FAILED, status, "cannot create a file in", sftp_visit_dir(w, r->place));
     if (status != SFTP_BROKEN && status != SFTP_NO_SUCH_FILE &&
         sftp_lstat(w->s, m->path, &found) == SFTP_OK) {
         sftp_visit_answer(r, BANK_EXISTS, "");
@@ -80,7 +80,7 @@ static enum sftp_status write_all(struct making *m)
     bool is_whole = pace_write(m->visit->request, SFTP_PART_BYTES, write_part, m);
     enum sftp_status status = sftp_writer_end(m->writer);
     if (status == SFTP_OK && !is_whole) {
-        (void)snprintf(s->text, sizeof s->text, "not written to its end: nobody waits for it any more");
+        (void)snprintf(s->text, sizeof s->text, "the request was canceled before the write finished");
         status = SFTP_OTHER;
     }
     return status;
@@ -113,20 +113,20 @@ static bool finish(struct making *m, struct sftp_end *e)
     struct sftp_visit *w = m->visit;
     const struct bank_request *r = w->request;
     if (sftp_finish(w->s, &m->file, e) != SFTP_OK) {
-        sftp_visit_say(w, BANK_DOUBT, SFTP_BROKEN, "flushing a file in", sftp_visit_dir(w, r->place));
+        sftp_visit_say(w, BANK_DOUBT, SFTP_BROKEN, "cannot fsync a file in", sftp_visit_dir(w, r->place));
         return false;
     }
     memcpy(w->s->text, e->text, sizeof e->text);
     if (e->by_handle == SFTP_OK && (!e->handle_attrs.has_size || e->handle_attrs.size_bytes != r->data.n)) {
-        (void)snprintf(w->s->text, sizeof w->s->text, "another size than was written");
+        (void)snprintf(w->s->text, sizeof w->s->text, "the size differs from what was written");
         e->by_handle = SFTP_OTHER;
     }
     const struct {
         enum sftp_status status;
         const char *what;
-    } steps[] = {{e->set, "setting the mode of a file in"},
-                 {e->flushed, "flushing a file in"},
-                 {e->by_handle, "looking at the size of a file in"}};
+    } steps[] = {{e->set, "cannot set the mode of a file in"},
+                 {e->flushed, "cannot fsync a file in"},
+                 {e->by_handle, "cannot confirm the size of a file in"}};
     for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
         if (steps[i].status != SFTP_OK) {
             give_up(m, steps[i].status, steps[i].what, false);
@@ -134,7 +134,7 @@ static bool finish(struct making *m, struct sftp_end *e)
         }
     }
     if (e->closed != SFTP_OK) {
-        sftp_visit_say(w, BANK_DOUBT, e->closed, "closing a file in", sftp_visit_dir(w, r->place));
+        sftp_visit_say(w, BANK_DOUBT, e->closed, "cannot close a file in", sftp_visit_dir(w, r->place));
     }
     return e->closed == SFTP_OK;
 }
@@ -148,7 +148,7 @@ static bool is_content_right(struct sftp_visit *w, const char *path)
     size_t got = 0;
     enum sftp_status status = sftp_open(w->s, path, &h);
     if (status != SFTP_OK) {
-        sftp_visit_say(w, BANK_DOUBT, status, "reading back a file in", sftp_visit_dir(w, r->place));
+        sftp_visit_say(w, BANK_DOUBT, status, "cannot read back a file in", sftp_visit_dir(w, r->place));
         return false;
     }
     uint8_t *room = mem_alloc(r->data.n + 1); /* One more: a longer file is found out. */
@@ -160,10 +160,10 @@ static bool is_content_right(struct sftp_visit *w, const char *path)
     bool is_right = got == r->data.n && memcmp(sha.b, r->sha256.b, sizeof sha.b) == 0;
     mem_free(room);
     if (status != SFTP_OK) {
-        sftp_visit_say(w, BANK_DOUBT, status, "reading back a file in", sftp_visit_dir(w, r->place));
+        sftp_visit_say(w, BANK_DOUBT, status, "cannot read back a file in", sftp_visit_dir(w, r->place));
     } else if (!is_right) {
         sftp_visit_answer(r, BANK_DOUBT,
-                          "what was written and what is read back differ: ask the bank about its disk");
+                          "the data read back differs from the data written. Ask the bank to check its disk");
     }
     return status == SFTP_OK && is_right;
 }
@@ -173,9 +173,10 @@ static bool is_size_right(struct sftp_visit *w, const struct sftp_end *e)
 {
     struct bank_request *r = w->request;
     if (e->by_name != SFTP_OK) {
-        sftp_visit_say(w, BANK_DOUBT, e->by_name, "looking at a file in", sftp_visit_dir(w, r->place));
+        sftp_visit_say(w, BANK_DOUBT, e->by_name, "cannot stat a file in", sftp_visit_dir(w, r->place));
     } else if (!e->name_attrs.has_size || e->name_attrs.size_bytes != r->data.n) {
-        sftp_visit_answer(r, BANK_DOUBT, "the size after writing differs: ask the bank about its disk");
+        sftp_visit_answer(r, BANK_DOUBT,
+                          "the file has the wrong size after writing. Ask the bank to check its disk");
         return false;
     }
     return e->by_name == SFTP_OK;
@@ -207,7 +208,7 @@ void sftp_visit_create(struct sftp_visit *w)
     }
     enum sftp_status status = write_all(&m); /* All of it acknowledged, before it is flushed. */
     if (status != SFTP_OK) {
-        give_up(&m, status, "writing a file in", true);
+        give_up(&m, status, "cannot write a file in", true);
         return;
     }
     /* With class direct the file is the bank's once it is closed: nothing is asked of its name. */

@@ -26,13 +26,13 @@ static bool offers(const struct sftp_visit *w, enum sftp_extension extension)
 static bool are_dirs_there(struct sftp_visit *w)
 {
     struct sftp_attrs found;
-    if (!sftp_visit_is_dir_there(w, "looking at drop_dir", w->drop)) {
+    if (!sftp_visit_is_dir_there(w, "cannot access drop_dir", w->drop)) {
         return false;
     }
     if (sftp_stat(w->s, w->staging, &found) == SFTP_NO_SUCH_FILE && !sftp_visit_make_staging(w)) {
         return false;
     }
-    return sftp_visit_is_dir_there(w, "looking at staging_dir", w->staging);
+    return sftp_visit_is_dir_there(w, "cannot access staging_dir", w->staging);
 }
 
 /* Whatever links their names go through. */
@@ -45,14 +45,14 @@ static bool are_apart(struct sftp_visit *w)
         status = sftp_realpath(w->s, w->drop, drop, sizeof drop);
     }
     if (status != SFTP_OK) {
-        sftp_visit_say(w, BANK_FAILED, status, "finding the path of", w->staging);
+        sftp_visit_say(w, BANK_FAILED, status, "cannot resolve the path", w->staging);
         return false;
     }
     size_t n = strlen(drop);
     n -= n > 0 && drop[n - 1] == '/'; /* The root, which all lies in. */
     if (strncmp(staging, drop, n) == 0 && (staging[n] == '\0' || staging[n] == '/')) {
-        return refuse(w, "staging_dir is drop_dir or lies inside it: the bank would take files that are half "
-                         "written; put it beside drop_dir");
+        return refuse(w, "staging_dir is the same as drop_dir or inside it, so the bank could pick up "
+                         "partial files. Put it next to drop_dir");
     }
     return true;
 }
@@ -69,12 +69,11 @@ static bool is_one_file_system(struct sftp_visit *w)
     bool is_told = !__builtin_mul_overflow(staging.free_blocks, staging.block_bytes, &free_bytes);
     w->request->free_bytes = is_told ? free_bytes : 0;
     if (staging.is_read_only || drop.is_read_only) {
-        return refuse(w, "the server's file system is read-only: ask the bank to mount it writable");
+        return refuse(w, "the server's file system is read-only. Ask the bank to mount it read-write");
     }
     if (staging.file_system_id != 0 && drop.file_system_id != 0 &&
         staging.file_system_id != drop.file_system_id) {
-        return refuse(w, "staging_dir and drop_dir are on two file systems: put staging_dir on that of "
-                         "drop_dir");
+        return refuse(w, "staging_dir and drop_dir are on different file systems. Put them on the same one");
     }
     return true;
 }
@@ -82,10 +81,10 @@ static bool is_one_file_system(struct sftp_visit *w)
 static bool probe_create(struct sftp_visit *w, const char *path, struct span data)
 {
     struct sftp_handle h;
-    const char *what = "creating a file in";
+    const char *what = "cannot create a file in";
     enum sftp_status status = sftp_create(w->s, path, BANK_FILE_MODE, &h);
     if (status == SFTP_OK) {
-        what = "writing a file in"; /* A full disk shows here, before any claim. */
+        what = "cannot write a file in"; /* A full disk shows here, before any claim. */
         status = sftp_write(w->s, &h, 0, data);
         status = status == SFTP_OK && sftp_visit_flushes_files(w) ? sftp_fsync(w->s, &h) : status;
         enum sftp_status closed = sftp_close(w->s, &h);
@@ -106,17 +105,16 @@ static bool probe_rename(struct sftp_visit *w, const char *from, const char *to,
     struct sftp_attrs gone, there;
     enum sftp_status status = sftp_visit_rename(w, from, to);
     if (status == SFTP_UNSUPPORTED) {
-        bank_found(w->request, BANK_CLASS_DIRECT, "this server knows no rename");
+        bank_found(w->request, BANK_CLASS_DIRECT, "this server does not support renames");
         return false;
     }
     if (status != SFTP_OK) {
-        sftp_visit_say(w, BANK_FAILED, status, "renaming in", w->staging);
+        sftp_visit_say(w, BANK_FAILED, status, "cannot rename a file in", w->staging);
         return false;
     }
     if (sftp_lstat(w->s, from, &gone) != SFTP_NO_SUCH_FILE || sftp_lstat(w->s, to, &there) != SFTP_OK ||
         there.size_bytes != size_bytes) {
-        return refuse_for_good(w,
-                               "a rename leaves the old name or loses the file: this server can't be used");
+        return refuse_for_good(w, "cannot use this server: a rename leaves the old name or loses the file");
     }
     return true;
 }
@@ -130,7 +128,8 @@ static bool probe_names(struct sftp_visit *w, const char *from, const char *to)
     }
     enum sftp_status again = sftp_create(w->s, from, BANK_FILE_MODE, &h);
     if (again == SFTP_OK) {
-        return refuse_for_good(w, "a name can be created twice in staging_dir: this server can't be used");
+        return refuse_for_good(w,
+                               "cannot use this server: the same name can be created twice in staging_dir");
     }
     if (again == SFTP_BROKEN || !probe_rename(w, from, to, PROBE_BYTES)) {
         return false;
@@ -149,11 +148,10 @@ static bool probe_flush(struct sftp_visit *w, const char *key, const char *dir)
     if (status == SFTP_OK) {
         return true;
     }
-    (void)snprintf(
-        r->text, sizeof r->text,
-        "flushing %s %.60s: the server says \"%.32s\": a delivery may be undone by its power; may the "
-        "user read it? can the server flush directories, as OpenSSH does?",
-        key, dir, w->s->text);
+    (void)snprintf(r->text, sizeof r->text,
+                   "cannot fsync %s %.60s (\"%.32s\"), so a power failure could undo an upload. Check that "
+                   "the user can read it and that the server can fsync directories",
+                   key, dir, w->s->text);
     if (status == SFTP_NO_SUCH_FILE || status == SFTP_BROKEN) {
         r->answer = BANK_FAILED;
     } else {
@@ -167,15 +165,13 @@ static void say_promise(struct sftp_visit *w)
 {
     struct bank_request *r = w->request;
     if (!offers(w, SFTP_POSIX_RENAME)) {
-        bank_found(
-            r, BANK_CLASS_HOLD,
-            "this server does not offer posix-rename@openssh.com: its own rename may be two steps; ask "
-            "the bank for a server that does");
+        bank_found(r, BANK_CLASS_HOLD,
+                   "this server does not support posix-rename@openssh.com, so a rename may not be atomic. "
+                   "Ask the bank for a server that does");
     } else if (!offers(w, SFTP_FSYNC) && r->endpoint->fsync == FLUSH_AUTO) {
-        bank_found(
-            r, BANK_CLASS_HOLD,
-            "this server does not offer fsync@openssh.com: what it was sent may be lost with its power; "
-            "ask the bank for a server that does");
+        bank_found(r, BANK_CLASS_HOLD,
+                   "this server does not support fsync@openssh.com, so a power failure could lose an upload. "
+                   "Ask the bank for a server that does");
     } else if (probe_flush(w, "staging_dir", w->staging) && probe_flush(w, "drop_dir", w->drop)) {
         bank_found(r, BANK_CLASS_FULL, "");
     }
@@ -184,8 +180,8 @@ static void say_promise(struct sftp_visit *w)
 /* Nothing can be tried where every file is taken for one of ours. */
 static void probe_direct(struct sftp_visit *w)
 {
-    if (sftp_visit_is_dir_there(w, "looking at drop_dir", w->drop)) {
-        bank_found(w->request, BANK_CLASS_DIRECT, "its setting rename says so");
+    if (sftp_visit_is_dir_there(w, "cannot access drop_dir", w->drop)) {
+        bank_found(w->request, BANK_CLASS_DIRECT, "the endpoint's rename setting selects this class");
     }
 }
 
@@ -203,9 +199,8 @@ void sftp_visit_probe(struct sftp_visit *w)
         return;
     }
     if (r->endpoint->fsync == FLUSH_REQUIRE && !offers(w, SFTP_FSYNC)) {
-        (void)refuse_for_good(
-            w, "its setting fsync: require wants fsync@openssh.com, which this server does not "
-               "offer: ask the bank for one that does, or write fsync: auto");
+        (void)refuse_for_good(w, "fsync: require needs fsync@openssh.com, which this server does not "
+                                 "support. Ask the bank for a server that does, or set fsync: auto");
         return;
     }
     r->promise = BANK_CLASS_HOLD; /* To see what it can do at its best. */

@@ -12,13 +12,14 @@ static const char *advice(enum sftp_status status)
 {
     switch (status) {
     case SFTP_NO_SUCH_FILE:
-        return "create it at the server, or correct the endpoint";
+        return "Create it on the server, or correct the endpoint";
     case SFTP_PERMISSION_DENIED:
-        return "ask the bank for the right to do that, or correct the endpoint";
+        return "Ask the bank for permission, or correct the endpoint";
     case SFTP_FAILURE:
-        return "is the server's disk full? are staging_dir and drop_dir on one file system?";
+        return "Check that the server's disk is not full and that staging_dir and drop_dir share a file "
+               "system";
     case SFTP_UNSUPPORTED:
-        return "with this server a file can't be sent exactly once";
+        return "This server cannot support exactly-once uploads";
     case SFTP_OK:
     case SFTP_EOF:
     case SFTP_BAD_MESSAGE:
@@ -26,7 +27,7 @@ static const char *advice(enum sftp_status status)
     case SFTP_BROKEN:
         break;
     }
-    return "ask the bank, then it goes on by itself";
+    return "Ask the bank. The node retries automatically";
 }
 
 /* What a refusal means where it is not looked into: the general one may have come after
@@ -57,7 +58,7 @@ void sftp_visit_say(struct sftp_visit *w, enum bank_answer a, enum sftp_status s
     if (status == SFTP_BROKEN) {
         (void)snprintf(r->text, sizeof r->text, "%s %.100s: %s", what, where, w->s->text);
     } else {
-        (void)snprintf(r->text, sizeof r->text, "%s %.80s: the server says \"%.48s\": %s", what, where,
+        (void)snprintf(r->text, sizeof r->text, "%s %.80s: the server replied \"%.48s\". %s", what, where,
                        w->s->text, advice(status));
     }
 }
@@ -118,7 +119,7 @@ bool sftp_visit_is_dir_there(struct sftp_visit *w, const char *key, const char *
     struct sftp_attrs found;
     enum sftp_status status = sftp_stat(w->s, dir, &found);
     if (status == SFTP_OK && !sftp_is_dir(&found)) {
-        (void)snprintf(w->s->text, sizeof w->s->text, "no directory");
+        (void)snprintf(w->s->text, sizeof w->s->text, "not a directory");
         status = SFTP_NO_SUCH_FILE;
     }
     if (status != SFTP_OK) {
@@ -133,15 +134,14 @@ bool sftp_visit_make_staging(struct sftp_visit *w)
         w->request->answer = BANK_FAILED;
         (void)snprintf(
             w->request->text, sizeof w->request->text,
-            "staging_dir %.100s is not there and may not be made (make_staging: false): ask the bank "
-            "for it",
+            "staging_dir %.100s does not exist, and make_staging is false. Ask the bank to create it",
             w->staging);
         return false;
     }
     enum sftp_status status = sftp_mkdir(w->s, w->staging, 0700);
     if (status != SFTP_OK) {
         sftp_visit_say(w, status == SFTP_FAILURE ? BANK_FAILED : sftp_visit_answer_for(status), status,
-                       "making staging_dir", w->staging);
+                       "cannot create staging_dir", w->staging);
     }
     return status == SFTP_OK;
 }
@@ -151,8 +151,9 @@ void sftp_visit_explain(struct sftp_visit *w, enum bank_place place)
 {
     struct sftp_space space;
     if (sftp_statvfs(w->s, sftp_visit_dir(w, place), &space) == SFTP_OK && space.free_blocks == 0) {
-        (void)snprintf(w->request->text, sizeof w->request->text,
-                       "writing a file in %.100s: the server's disk is full: ask the bank to free space",
-                       sftp_visit_dir(w, place));
+        (void)snprintf(
+            w->request->text, sizeof w->request->text,
+            "cannot write a file in %.100s: the server's disk is full. Ask the bank to free up space",
+            sftp_visit_dir(w, place));
     }
 }

@@ -19,9 +19,10 @@ static void answer_absent(struct sftp_visit *w, enum bank_place place, const str
     }
     const struct bank_dirs dirs = bank_dirs_of(w->request);
     w->request->answer = BANK_FAILED;
-    (void)snprintf(w->request->text, sizeof w->request->text,
-                   "%s %.100s is not there or no directory: create it at the server, or correct the endpoint",
-                   bank_is_staging(place) ? dirs.staging_key : dirs.drop_key, sftp_visit_dir(w, place));
+    (void)snprintf(
+        w->request->text, sizeof w->request->text,
+        "%s %.100s does not exist or is not a directory. Create it on the server, or correct the endpoint",
+        bank_is_staging(place) ? dirs.staging_key : dirs.drop_key, sftp_visit_dir(w, place));
 }
 
 /* Sets the answer of a look; OK, ABSENT, or what hinders. */
@@ -32,14 +33,14 @@ static void look_at(struct sftp_visit *w, enum bank_place place, const char *nam
     struct sftp_look look;
     sftp_visit_path(w, place, name, path);
     if (sftp_look(w->s, sftp_visit_dir(w, place), path, &look) != SFTP_OK) {
-        sftp_visit_say(w, BANK_DOUBT, SFTP_BROKEN, "looking for a file in", sftp_visit_dir(w, place));
+        sftp_visit_say(w, BANK_DOUBT, SFTP_BROKEN, "cannot check for a file in", sftp_visit_dir(w, place));
     } else if (look.file == SFTP_NO_SUCH_FILE) {
         answer_absent(w, place, &look);
     } else if (look.file != SFTP_OK) {
-        sftp_visit_say(w, sftp_visit_answer_for(look.file), look.file, "looking for a file in",
+        sftp_visit_say(w, sftp_visit_answer_for(look.file), look.file, "cannot check for a file in",
                        sftp_visit_dir(w, place));
     } else if (!look.attrs.has_size) {
-        sftp_visit_answer(r, BANK_DOUBT, "the server tells no sizes of files: this server can't be used");
+        sftp_visit_answer(r, BANK_DOUBT, "cannot use this server: it does not report file sizes");
     } else {
         r->size_bytes = look.attrs.size_bytes;
         r->changed_ms = look.attrs.changed_s * 1000;
@@ -71,13 +72,15 @@ static void do_rename(struct sftp_visit *w)
         r->answer = BANK_OK;
         return;
     }
-    sftp_visit_say(w, sftp_visit_answer_for(status), status, "renaming into", sftp_visit_dir(w, r->to_place));
+    sftp_visit_say(w, sftp_visit_answer_for(status), status, "cannot rename a file into",
+                   sftp_visit_dir(w, r->to_place));
     if (status == SFTP_NO_SUCH_FILE) {
         look_at(w, r->place, r->name);
         if (r->answer ==
             BANK_OK) { /* It is there now, and was refused: the other directory, or it came late. */
-            sftp_visit_answer(r, BANK_DOUBT,
-                              "the rename was refused and the file is there: it is looked at again");
+            sftp_visit_answer(
+                r, BANK_DOUBT,
+                "the server refused the rename, but the file exists. The node will check again");
         }
     }
 }
@@ -107,13 +110,13 @@ static void do_remove(struct sftp_visit *w)
         r->answer = BANK_OK;
         return;
     }
-    sftp_visit_say(w, sftp_visit_answer_for(status), status, "removing a file in",
+    sftp_visit_say(w, sftp_visit_answer_for(status), status, "cannot remove a file in",
                    sftp_visit_dir(w, r->place));
     if (status == SFTP_NO_SUCH_FILE) {
         look_at(w, r->place, r->name);
         if (r->answer == BANK_OK) {
             sftp_visit_answer(r, BANK_DOUBT,
-                              "the file to remove came between two looks: it is looked at again");
+                              "the file appeared while it was being removed. The node will check again");
         }
     }
 }
@@ -167,7 +170,7 @@ static void do_read(struct sftp_visit *w)
     }
     if (status != SFTP_OK) { /* "No such file" may be the directory: the next look tells. */
         bytes_release(&r->content);
-        sftp_visit_say(w, BANK_FAILED, status, "reading a file in", sftp_visit_dir(w, r->place));
+        sftp_visit_say(w, BANK_FAILED, status, "cannot read a file in", sftp_visit_dir(w, r->place));
         return;
     }
     r->is_cut = got > wanted;
@@ -186,7 +189,7 @@ static bool take_dir(struct sftp_visit *w, struct span dir, const char *key, cha
     if (dir.n == 0 || dir.n > PATH_SIZE_MAX || memchr(dir.p, 0, dir.n) != NULL) {
         w->request->answer = BANK_FAILED;
         (void)snprintf(w->request->text, sizeof w->request->text,
-                       "the endpoint's %s is missing or no path: correct the endpoint", key);
+                       "the endpoint's %s is missing or not a valid path. Correct the endpoint", key);
         return false;
     }
     (void)span_cstr(dir, out, PATH_SIZE_MAX + 1);

@@ -33,7 +33,8 @@ static bool set_options(const struct ssh_login *g, const char *only)
         ssh_options_set(session, SSH_OPTIONS_KNOWNHOSTS, "/dev/null") != 0 ||
         ssh_options_set(session, SSH_OPTIONS_GLOBAL_KNOWNHOSTS, "/dev/null") != 0 ||
         ssh_options_set(session, SSH_OPTIONS_FD, &g->line->fd_of_ssh) != 0) {
-        return ssh_login_failed(g, "preparing the connection", "correct host, port or user of the endpoint");
+        return ssh_login_failed(g, "cannot set up the connection to",
+                                "Correct the endpoint's host, port or user");
     }
     ssh_set_blocking(session, 0);
     return ssh_login_set_methods(g, only);
@@ -46,8 +47,9 @@ static bool shake_hands(const struct ssh_login *g)
         result = ssh_connect(g->line->session);
     } while (result == SSH_AGAIN && ssh_line_wait(g->line));
     return result == SSH_OK ||
-           ssh_login_failed(g, "agreeing on SSH",
-                            "is it an SSH server? methods that are too old must be named under legacy");
+           ssh_login_failed(
+               g, "cannot negotiate SSH with",
+               "Check that it is an SSH server. List any outdated algorithms that it needs under legacy");
 }
 
 /* Connected and agreed on methods, nothing more. NULL with why. */
@@ -91,7 +93,8 @@ static bool open_channel(const struct ssh_login *g)
             result = ssh_channel_request_subsystem(l->channel, "sftp");
         } while (result == SSH_AGAIN && ssh_line_wait(l));
     }
-    return result == SSH_OK || ssh_login_failed(g, "asking for sftp", "is this user allowed to use SFTP?");
+    return result == SSH_OK ||
+           ssh_login_failed(g, "cannot start SFTP on", "Check that this user is allowed to use SFTP");
 }
 
 struct ssh_line *ssh_line_open(const struct sftp_settings *s, const struct bank_node *node, char *why,
@@ -100,8 +103,8 @@ struct ssh_line *ssh_line_open(const struct sftp_settings *s, const struct bank_
     struct ssh_login g = {.settings = s, .node = node, .why = why, .why_size = why_size};
     if (s->host_keys_count == 0) {
         (void)snprintf(why, why_size,
-                       "the endpoint has no host_keys, so that nobody knows its server: 'shardgate endpoints "
-                       "learn-host-key' shows them; compare them with what the bank says, then apply them");
+                       "no SSH host key is configured for the endpoint. Get the keys with 'shardgate "
+                       "endpoints learn-host-key', verify them with the bank, and add them to host_keys");
         return NULL;
     }
     struct ssh_line *l = line_begin(&g, NULL);
@@ -150,11 +153,11 @@ static void line_failed(struct ssh_line *l)
         return;
     }
     if (tcp_now_ms() >= l->deadline_ms) {
-        (void)snprintf(l->why, sizeof l->why, "no answer within request_timeout");
+        (void)snprintf(l->why, sizeof l->why, "no response within request_timeout");
         return;
     }
     ssh_line_error_text(l, said, sizeof said);
-    (void)snprintf(l->why, sizeof l->why, "the connection ended%s%s", said[0] != '\0' ? ": " : "", said);
+    (void)snprintf(l->why, sizeof l->why, "the connection closed%s%s", said[0] != '\0' ? ": " : "", said);
 }
 
 static void line_renew(void *impl)

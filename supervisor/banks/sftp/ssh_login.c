@@ -51,8 +51,8 @@ bool ssh_login_failed(const struct ssh_login *g, const char *what, const char *a
     char said[128];
     bool is_late = tcp_now_ms() >= g->line->deadline_ms;
     ssh_line_error_text(g->line, said, sizeof said);
-    (void)snprintf(g->why, g->why_size, "%s at %s: %s: %s", what, g->where,
-                   is_late ? "no answer within connect_timeout" : said, advice);
+    (void)snprintf(g->why, g->why_size, "%s %s: %s. %s", what, g->where,
+                   is_late ? "no response within connect_timeout" : said, advice);
     return false;
 }
 
@@ -145,7 +145,8 @@ static bool set_key_types(const struct ssh_login *g, const char *only)
 bool ssh_login_set_methods(const struct ssh_login *g, const char *only)
 {
     return (allow_legacy(g) && set_key_types(g, only)) ||
-           ssh_login_failed(g, "choosing methods", "this system's libssh does not know one of legacy");
+           ssh_login_failed(g, "cannot select SSH algorithms for",
+                            "This system's libssh does not support an algorithm listed under legacy");
 }
 
 static bool is_pinned(const struct sftp_settings *s, const char *base64)
@@ -169,8 +170,8 @@ static void tell_stranger(const struct ssh_login *g, ssh_key key)
         print = ssh_get_fingerprint_hash(SSH_PUBLICKEY_HASH_SHA256, hash, size);
     }
     (void)snprintf(g->why, g->why_size,
-                   "%s shows a key that is not in the endpoint's host_keys: %s %s: nothing was sent; ask the "
-                   "bank whether it changed its key",
+                   "%s presented a host key that is not in host_keys (%s %s). Nothing was sent. Ask the bank "
+                   "whether it changed its key",
                    g->where, ssh_key_type_to_char(ssh_key_type(key)), print != NULL ? print : "unreadable");
     ssh_clean_pubkey_hash(&hash);
     ssh_string_free_char(print);
@@ -182,7 +183,7 @@ bool ssh_login_knows_server(const struct ssh_login *g)
     char *base64 = NULL;
     bool is_known = false;
     if (ssh_get_server_publickey(g->line->session, &key) != SSH_OK) {
-        return ssh_login_failed(g, "reading the host key", "look at the server");
+        return ssh_login_failed(g, "cannot read the host key of", "Check the server");
     }
     if (ssh_pki_export_pubkey_base64(key, &base64) == SSH_OK) {
         is_known = is_pinned(g->settings, base64);
@@ -222,11 +223,11 @@ static bool key_read(const struct ssh_login *g, const struct auth_settings *a, s
     if (ok) {
         ok = ssh_pki_import_privkey_base64(text.text, passphrase.text, NULL, NULL, key) == SSH_OK;
         if (!ok) {
-            (void)snprintf(g->why, g->why_size,
-                           "secret %.*s in secrets_dir is no private key that can be read%s: give it in "
-                           "OpenSSH's or PEM form",
-                           (int)a->secret.n, (const char *)a->secret.p,
-                           a->passphrase.n > 0 ? " with that passphrase" : " without a passphrase");
+            (void)snprintf(
+                g->why, g->why_size,
+                "cannot read secret %.*s in secrets_dir as a private key%s. Use OpenSSH or PEM format",
+                (int)a->secret.n, (const char *)a->secret.p,
+                a->passphrase.n > 0 ? " with that passphrase" : " without a passphrase");
         }
     }
     secret_release(&text);
@@ -237,10 +238,9 @@ static bool key_read(const struct ssh_login *g, const struct auth_settings *a, s
     ok = secret_path(g->node->secrets_dir, a->certificate, path, sizeof path, g->why, g->why_size);
     if (ok && (ssh_pki_import_cert_file(path, &certificate) != SSH_OK ||
                ssh_pki_copy_cert_to_privkey(certificate, *key) != SSH_OK)) {
-        (void)snprintf(
-            g->why, g->why_size,
-            "%.*s in secrets_dir is no OpenSSH certificate that can be read, as ssh-keygen makes it",
-            (int)a->certificate.n, (const char *)a->certificate.p);
+        (void)snprintf(g->why, g->why_size,
+                       "cannot read %.*s in secrets_dir as an OpenSSH certificate. Create it with ssh-keygen",
+                       (int)a->certificate.n, (const char *)a->certificate.p);
         ok = false;
     }
     ssh_key_free(certificate);
@@ -369,14 +369,13 @@ bool ssh_login_do(const struct ssh_login *g)
         return false; /* A secret that can't be used, and nothing else that does. */
     }
     if (result != SSH_AUTH_DENIED && result != SSH_AUTH_PARTIAL) {
-        return ssh_login_failed(g, "logging in", "ask the bank, or try again later");
+        return ssh_login_failed(g, "cannot log in to", "Ask the bank, or try again later");
     }
     wanted_methods(l, wanted, sizeof wanted);
-    (void)snprintf(
-        g->why, g->why_size,
-        "%s refused user %.*s: %zu of %zu in auth accepted, it wants %s: correct user, auth or the "
-        "secrets of this node",
-        g->where, (int)s->user.n, (const char *)s->user.p, accepted, s->auth_count,
-        wanted[0] != '\0' ? wanted : "a way that is not offered here");
+    (void)snprintf(g->why, g->why_size,
+                   "%s rejected the login of user %.*s: it accepted %zu of %zu auth methods and requires %s. "
+                   "Correct user, auth or this node's secrets",
+                   g->where, (int)s->user.n, (const char *)s->user.p, accepted, s->auth_count,
+                   wanted[0] != '\0' ? wanted : "an unsupported method");
     return false;
 }

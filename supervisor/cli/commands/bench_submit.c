@@ -67,20 +67,20 @@ static enum cli_exit ask_sample(struct cli *c, struct aba shard, struct transfer
         return cli_fail_err(c, reply.err, reply.text);
     }
     if (settings_decode(reply.data, &c->arena, &s) != SG_OK) {
-        return cli_fail(c, CLI_FAILED,
-                        "the cluster is of another version than this tool, which can't read its settings");
+        return cli_fail(
+            c, CLI_FAILED,
+            "cannot read the cluster's settings, because it runs a different version than this CLI");
     }
     if (!s.shard.test) {
         return cli_fail(c, CLI_REFUSED,
-                        "%s is no test shard, and what is submitted goes into its files: mark one with "
-                        "'test: true' in the "
-                        "configuration ('shardgate apply')",
+                        "%s is not a test shard, and benchmark payments would go into its files. Set 'test: "
+                        "true' on a shard with 'shardgate apply'",
                         c->args.words[0]);
     }
     return make_sample(&s, out)
                ? CLI_DONE
                : cli_fail(c, CLI_FAILED,
-                          "%s has no originator that may send PPD or CCD: give it one ('shardgate apply')",
+                          "%s has no originator that can send PPD or CCD. Add one with 'shardgate apply'",
                           c->args.words[0]);
 }
 
@@ -124,7 +124,8 @@ static enum cli_exit tell(struct bench *b, size_t clients_count, uint64_t took_u
     for (size_t i = 0; i < clients_count; i++) {
         if (b->clients[i].status != CLI_DONE) {
             return cli_fail(b->cli, b->clients[i].status,
-                            "a prenote was not accepted, so nothing is measured: %s", b->clients[i].why);
+                            "the benchmark stopped because a prenote was not accepted: %s",
+                            b->clients[i].why);
         }
     }
     for (size_t i = 1; i < clients_count; i++) {

@@ -65,11 +65,10 @@ struct export_out *export_out_new(const char *dir, char *why, size_t why_size)
     if (is_there || mkdir(o->work, 0700) != 0) {
         bool is_left = !is_there && errno == EEXIST;
         (void)snprintf(why, why_size, "%s%s%s", o->dir,
-                       is_there ? " is there already: an archive is never changed, so name a new one"
-                       : is_left
-                           ? ".part is there: what another export left, or one that runs; remove it if none "
-                             "does"
-                           : ".part can't be made: ",
+                       is_there  ? " already exists, and archives are never modified. Choose a new directory"
+                       : is_left ? ".part already exists. Another export is running or was interrupted. "
+                                   "Remove it if no export is running"
+                                 : ".part cannot be created: ",
                        is_there || is_left ? "" : strerror(errno));
         arena_release(&o->arena);
         mem_free(o);
@@ -227,8 +226,7 @@ enum sg_err export_out_end(struct export_out *o, struct sha256 *sums, char *why,
     all = parts(o, &count);
     for (size_t i = 0; i < count && o->error == 0; i++) {
         if (!is_as_written(o, &all[i])) {
-            (void)snprintf(why, why_size,
-                           "%s of the archive can't be read as it was written: look at that disk",
+            (void)snprintf(why, why_size, "archive file %s differs from what was written. Check the disk",
                            all[i].path);
             return SG_CORRUPT;
         }
@@ -246,8 +244,7 @@ enum sg_err export_out_end(struct export_out *o, struct sha256 *sums, char *why,
         note_error(o, o->dir);
     }
     if (o->error != 0) {
-        (void)snprintf(why, why_size, "%s of the archive can't be written: %s", o->failed,
-                       strerror(o->error));
+        (void)snprintf(why, why_size, "cannot write archive file %s: %s", o->failed, strerror(o->error));
         return SG_IO;
     }
     o->has_ended = true;

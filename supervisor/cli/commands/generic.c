@@ -151,9 +151,9 @@ static enum cli_exit wait_for_fence(struct cli *c, struct aba shard)
         }
         if (!is_pending || cli_left_ms(c) < 2 * FENCE_POLL_MS || !cli_wait(FENCE_POLL_MS)) {
             return cli_fail(c, CLI_REFUSED,
-                            "its staged copy could not be withdrawn, and the bank may have it. Do not "
-                            "deliver it by hand%s",
-                            is_pending ? ". Repeat this command later, or end it with --undo" : "");
+                            "cannot withdraw the staged copy, so the bank may have the file. Do not deliver "
+                            "it manually%s",
+                            is_pending ? ". Repeat this command later, or cancel it with --undo" : "");
         }
     }
 }
@@ -168,7 +168,7 @@ enum cli_exit run_file_take(struct cli *c)
     char aba[ABA_TEXT_SIZE];
     json_t *answer = NULL;
     if (takes && path == NULL) {
-        return cli_fail(c, CLI_USAGE, "give --out with the path of a new file");
+        return cli_fail(c, CLI_USAGE, "missing --out: give the path of a new file");
     }
     enum cli_exit status = takes ? cli_is_free(c, path) : CLI_DONE;
     status = status == CLI_DONE ? cli_locate(c, &shard) : status;

@@ -140,7 +140,8 @@ static enum cli_exit take_ca(struct init *i)
         return err == SG_OK
                    ? CLI_DONE
                    : cli_fail(i->cli, CLI_FAILED,
-                              "%s/ca.key is needed to sign: bring it back from where you keep it", i->dir);
+                              "cannot sign certificates without %s/ca.key. Restore it from where you keep it",
+                              i->dir);
     }
     if (err != SG_NOTFOUND) {
         return CLI_FAILED;
@@ -309,9 +310,10 @@ static enum cli_exit write_node(struct init *i, const struct init_node *n)
     if (is_here(n->host)) {
         (void)snprintf(home, sizeof home, "%s/nodes/%s", i->dir, n->name);
     }
-    bytes_printf(&text,
-                 "# Written by 'shardgate init'. All keys: docs/configuration.md.\ncluster: %s\nnode: %s\n",
-                 i->cluster, n->name);
+    bytes_printf(
+        &text,
+        "# Written by 'shardgate init'. See docs/configuration.md for all settings.\ncluster: %s\nnode: %s\n",
+        i->cluster, n->name);
     print_path(&text, "data_dir", is_here(n->host) ? home : MACHINE_STATE_DIR, "data");
     print_address(&text, "peer: ", n, false, "\n");
     print_address(&text, "client: ", n, true, "\ntls:\n");
@@ -340,8 +342,8 @@ static enum cli_exit write_tool(struct init *i, const char *folder)
 
     bytes_printf(
         &text,
-        "# Written by 'shardgate init': SHARDGATE_CONFIG names it, or ~/.config/shardgate/config.yaml.\n"
-        "current: %s\nconfirm: yes\nclusters:\n  %s:\n    addresses:\n",
+        "# Written by 'shardgate init'. Point SHARDGATE_CONFIG here, or use "
+        "~/.config/shardgate/config.yaml.\ncurrent: %s\nconfirm: yes\nclusters:\n  %s:\n    addresses:\n",
         i->cluster, i->cluster);
     for (size_t k = 0; k < i->nodes_count; k++) {
         print_address(&text, "      - ", &i->nodes[k], true, "\n");
@@ -397,7 +399,8 @@ static enum cli_exit take_nodes(struct init *i)
         struct init_node *node = &i->nodes[i->nodes_count];
         if (i->nodes_count == REPLICAS_MAX || equals == NULL || equals == at ||
             !catalog_is_name(span_of(at, (size_t)(equals - at)))) {
-            return cli_fail(i->cli, CLI_USAGE, "--nodes: %d to %d of NAME=HOST[:PORT], separated by commas",
+            return cli_fail(i->cli, CLI_USAGE,
+                            "--nodes: expected %d to %d nodes as NAME=HOST[:PORT], separated by commas",
                             REPLICAS_MIN, REPLICAS_MAX);
         }
         (void)span_cstr(span_of(at, (size_t)(equals - at)), node->name, sizeof node->name);
@@ -427,7 +430,7 @@ static enum cli_exit take_nodes(struct init *i)
     }
     return i->nodes_count >= REPLICAS_MIN
                ? CLI_DONE
-               : cli_fail(i->cli, CLI_USAGE, "--nodes: at least %d are needed", REPLICAS_MIN);
+               : cli_fail(i->cli, CLI_USAGE, "--nodes: at least %d nodes are required", REPLICAS_MIN);
 }
 
 /* The cluster's name and nodes as an earlier run left them. */
@@ -444,11 +447,12 @@ static enum cli_exit take_cluster(struct init *i)
         return cli_fail(i->cli, CLI_FAILED, "%s", why);
     }
     if (err == SG_OK && named != NULL && strcmp(named, i->before.cluster) != 0) {
-        return cli_fail(i->cli, CLI_USAGE, "%s belongs to the cluster %s already", i->dir, i->before.cluster);
+        return cli_fail(i->cli, CLI_USAGE, "%s already belongs to cluster %s", i->dir, i->before.cluster);
     }
     named = err == SG_OK ? i->before.cluster : named != NULL ? named : slash != NULL ? slash + 1 : i->dir;
     if (!catalog_is_name(span_str(named))) {
-        return cli_fail(i->cli, CLI_USAGE, "give the cluster a name with --cluster: letters, digits, - _ .");
+        return cli_fail(i->cli, CLI_USAGE,
+                        "name the cluster with --cluster, using letters, digits and - _ .");
     }
     (void)snprintf(i->cluster, sizeof i->cluster, "%s", named);
     return err == SG_OK && i->cli->args.option[OPTION_NODES] == NULL ? CLI_DONE : take_nodes(i);
@@ -495,17 +499,15 @@ static enum cli_exit revoke_one(struct init *i, const char *owner)
     (void)snprintf(file, sizeof file, "%.*ss/%s/cert.pem", (int)(name - 1 - owner), owner, name);
     enum sg_err err = get(i, file, &cert);
     if (err != SG_OK) {
-        return err == SG_NOTFOUND
-                   ? cli_fail(i->cli, CLI_USAGE, "%s/%s: there is no such certificate here", i->dir, file)
-                   : CLI_FAILED;
+        return err == SG_NOTFOUND ? cli_fail(i->cli, CLI_USAGE, "%s/%s: no such certificate", i->dir, file)
+                                  : CLI_FAILED;
     }
     enum cli_exit status = spread_revoked(i, span_bytes(&cert));
     bytes_release(&cert);
     if (status == CLI_DONE) {
-        (void)printf(
-            "the certificate of %s is taken back: copy %s/crl.pem to each node (tls: crl), which takes it "
-            "within a minute\n",
-            owner, i->dir);
+        (void)printf("revoked the certificate of %s. Copy %s/crl.pem to each node (tls: crl), which loads it "
+                     "within a minute\n",
+                     owner, i->dir);
     }
     return status;
 }
@@ -518,20 +520,19 @@ static void say_next(const struct init *i)
     char dir[SHELL_WORD_SIZE(PATH_SIZE_MAX)];
 
     (void)shell_word(i->dir, dir, sizeof dir);
-    (void)printf("%s has what the cluster %s begins with. ", i->dir, i->cluster);
+    (void)printf("%s now holds the configuration and keys for cluster %s. ", i->dir, i->cluster);
     if (is_here(i->nodes[0].host)) {
-        (void)printf("For each node:\n  shardgated --config %s/nodes/%s/node.yaml\n", dir, name);
+        (void)printf("Start each node:\n  shardgated --config %s/nodes/%s/node.yaml\n", dir, name);
     } else {
-        (void)printf("For each node, to its machine:\n  scp %s/nodes/%s/* root@%s%s%s:" MACHINE_DIR
-                     "/\nand there:\n"
-                     "  systemd-tmpfiles --create shardgated.conf && systemctl restart shardgated\n",
+        (void)printf("Copy each node's files to its machine:\n  scp %s/nodes/%s/* root@%s%s%s:" MACHINE_DIR
+                     "/\nand run there:\n  systemd-tmpfiles --create shardgated.conf && systemctl restart "
+                     "shardgated\n",
                      dir, name, is_ipv6 ? "\\[" : "", host, is_ipv6 ? "\\]" : "");
     }
-    (void)printf(
-        "Then, here:\n  export SHARDGATE_CONFIG=%s/users/admin/config.yaml\n  shardgate status\n"
-        "Keep %s/ca.key away from the nodes: who has it can be anybody. Keep a copy of storage.key:\n"
-        "without it nobody can read what the nodes store.\n",
-        dir, i->dir);
+    (void)printf("Then run here:\n  export SHARDGATE_CONFIG=%s/users/admin/config.yaml\n  shardgate "
+                 "status\nKeep %s/ca.key off the nodes: anyone who has it can impersonate any user or "
+                 "node.\nBack up storage.key: the nodes' data cannot be read without it.\n",
+                 dir, i->dir);
 }
 
 static enum cli_exit make_all(struct init *i)
@@ -549,9 +550,9 @@ static enum cli_exit make_all(struct init *i)
     status = status == CLI_DONE ? certify(i, "user/admin", NULL, false) : status;
     status = status == CLI_DONE ? write_tool(i, "users/admin") : status;
     if (status == CLI_DONE && i->made_count == 0) {
-        (void)printf("%s has all of it already: nothing was changed\n", i->dir);
+        (void)printf("%s is already complete. Nothing was changed\n", i->dir);
     } else if (status == CLI_DONE && i->nodes_count == 0) {
-        (void)printf("%s: what was missing is there again\n", i->dir);
+        (void)printf("%s: restored the missing files\n", i->dir);
     } else if (status == CLI_DONE) {
         say_next(i);
     }
@@ -582,10 +583,10 @@ enum cli_exit run_init(struct cli *c)
     }
     i.dir = dir;
     if (strlen(i.dir) > PATH_SIZE_MAX - 1 || (one != NULL && revoked != NULL)) {
-        return cli_fail(c, CLI_USAGE, "a shorter path, and either --certificate or --revoke");
+        return cli_fail(c, CLI_USAGE, "the path is too long, or both --certificate and --revoke were given");
     }
     if ((one != NULL && !is_owner(one)) || (revoked != NULL && !is_owner(revoked))) {
-        return cli_fail(c, CLI_USAGE, "write user/NAME, service/NAME or node/NAME");
+        return cli_fail(c, CLI_USAGE, "expected user/NAME, service/NAME or node/NAME");
     }
     status = take_cluster(&i);
     status = status == CLI_DONE ? take_ca(&i) : status;

@@ -93,7 +93,7 @@ static enum cli_exit answer(struct cli *c, const char *name, struct submit_repor
         submit_total(report->counts, is_dry_run);
     }
     if (status == CLI_DONE && is_dry_run && report->counts[UNAVAILABLE] > 0 && report->counts[REFUSED] == 0) {
-        return cli_fail(c, CLI_UNREACHED, "not all payments could be checked, and none was submitted");
+        return cli_fail(c, CLI_UNREACHED, "some payments could not be checked. None were submitted");
     }
     return status == CLI_DONE ? submit_status(c, report->counts, report->has_unpaid) : status;
 }
@@ -151,7 +151,8 @@ enum cli_exit run_submit(struct cli *c)
     }
     if (status == CLI_DONE && (c->args.words_count > 1 || c->args.option[OPTION_LENIENT] != NULL)) {
         status = cli_fail(c, CLI_USAGE,
-                          "%s is no NACHA file: several files at once and --lenient are for these", paths[0]);
+                          "%s is not a NACHA file. Multiple files and --lenient work only with NACHA files",
+                          paths[0]);
     }
     if (status == CLI_DONE) {
         status = submit(c, &input, shard);
@@ -172,7 +173,8 @@ static enum cli_exit submit_about(struct cli *c, const char *key)
         return CLI_USAGE;
     }
     if (amount != NULL && !view_dollars(span_str(amount), &cents)) {
-        return cli_fail(c, CLI_USAGE, "--amount %.64s: dollars are expected, like 1250 or 1250.75", amount);
+        return cli_fail(c, CLI_USAGE, "invalid --amount %.64s: expected dollars, such as 1250 or 1250.75",
+                        amount);
     }
     json_t *o = json_pack("{s:o,s:o,s:o*}", "id", table_json(span_str(c->args.words[2])), key,
                           table_json(span_str(c->args.words[1])), "amount",

@@ -117,11 +117,10 @@ static bool read_part(struct listing *l, enum cli_exit *status)
     l->at = 0;
     if (all->is_lost || spool_read(all->parts, place.offset_bytes, bytes_extend(&l->part, place.size_bytes),
                                    place.size_bytes) != SG_OK) {
-        (void)scratch_fail(l->cli, "it cannot hold the results");
-        *status = cli_fail(
-            l->cli, CLI_UNKNOWN,
-            "the payments were sent, but their results cannot be shown: submit the same input again, "
-            "which pays nothing twice");
+        (void)scratch_fail(l->cli, "cannot store the results");
+        *status = cli_fail(l->cli, CLI_UNKNOWN,
+                           "the payments were submitted, but their results cannot be shown. Submit the same "
+                           "input again: it is idempotent, so nothing is paid twice");
         return false;
     }
     return true;
@@ -263,8 +262,8 @@ enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submi
 void submit_total(const size_t counts[VERDICTS], bool is_dry_run)
 {
     enum verdict good = is_dry_run ? VALID : ACCEPTED;
-    (void)printf("%zu %s, %zu folded, %zu rejected", counts[good], verdict_name(good), counts[FOLDED],
-                 counts[REJECTED]);
+    (void)printf("%zu %s, %zu duplicate%s, %zu rejected", counts[good], verdict_name(good), counts[FOLDED],
+                 counts[FOLDED] == 1 ? "" : "s", counts[REJECTED]);
     for (unsigned v = UNAVAILABLE; v <= UNKNOWN; v++) {
         if (counts[v] > 0) {
             (void)printf(", %zu %s", counts[v], verdict_name((enum verdict)v));
@@ -276,20 +275,20 @@ void submit_total(const size_t counts[VERDICTS], bool is_dry_run)
 enum cli_exit submit_status(const struct cli *c, const size_t counts[VERDICTS], bool has_unpaid)
 {
     if (counts[UNKNOWN] > 0) {
-        return cli_fail(
-            c, CLI_UNKNOWN,
-            "%zu may or may not have been accepted: submit the same again, what was accepted folds",
-            counts[UNKNOWN] + counts[UNAVAILABLE]);
+        size_t open = counts[UNKNOWN] + counts[UNAVAILABLE];
+        return cli_fail(c, CLI_UNKNOWN,
+                        "%zu payment%s may or may not have been accepted. Submit the same input again: it is "
+                        "idempotent, so nothing is paid twice",
+                        open, open == 1 ? "" : "s");
     }
     if (counts[REFUSED] > 0) { /* Submitting again changes nothing until the reason is gone. */
-        return cli_fail(c, CLI_REFUSED,
-                        "%zu were refused, and nothing was done with them: the reason stands above",
-                        counts[REFUSED]);
+        return cli_fail(c, CLI_REFUSED, "%zu %s refused and not processed. See the reason above",
+                        counts[REFUSED], counts[REFUSED] == 1 ? "payment was" : "payments were");
     }
     if (counts[UNAVAILABLE] > 0) {
         return cli_fail(c, CLI_UNREACHED,
-                        "%zu were not accepted, because no leader could take them: submit them again",
-                        counts[UNAVAILABLE]);
+                        "%zu %s not accepted, because no leader was available. Submit the same input again",
+                        counts[UNAVAILABLE], counts[UNAVAILABLE] == 1 ? "payment was" : "payments were");
     }
     return counts[REJECTED] > 0 || has_unpaid ? CLI_FAILED : CLI_DONE;
 }

@@ -104,8 +104,10 @@ static bool last_day(const struct cli *c, char out[DAY_TEXT_SIZE])
         memcpy(number, text, n - 1);
     }
     if (text != NULL && (!args_number(number, &days) || days > TOKEN_DAYS_MAX)) {
-        (void)cli_fail(c, CLI_USAGE, "--expires %.32s: a day like 2027-03-31 or up to %dd is expected", text,
-                       TOKEN_DAYS_MAX);
+        (void)cli_fail(
+            c, CLI_USAGE,
+            "invalid --expires %.32s: expected a date such as 2027-03-31, or a duration of up to %dd", text,
+            TOKEN_DAYS_MAX);
         return false;
     }
     day.n = (int32_t)(time(NULL) / DAY_S + (time_t)days);
@@ -120,7 +122,7 @@ static int open_out(const struct cli *c, const char *path)
     if (fd < 0) {
         (void)cli_fail(c, CLI_FAILED, "%s: %s", path,
                        errno == EEXIST
-                           ? "is there already, and may be a token that is in use: name a new file"
+                           ? "already exists and may hold a token that is in use. Choose a new file"
                            : strerror(errno));
     }
     return fd;
@@ -133,8 +135,10 @@ static enum cli_exit hand_over(const struct cli *c, const struct token *token, c
     if (fd >= 0) {
         bool is_kept = dprintf(fd, "%s\n", text) == TOKEN_TEXT_SIZE && fsync(fd) == 0;
         if (!is_kept) {
-            return cli_fail(c, CLI_FAILED, "%s: %s: the token is lost: 'shardgate tokens revoke %s'", path,
-                            strerror(errno), token->id);
+            return cli_fail(
+                c, CLI_FAILED,
+                "cannot write %s: %s. The token is lost. Revoke it with 'shardgate tokens revoke %s'", path,
+                strerror(errno), token->id);
         }
     }
     if (c->args.output != OUTPUT_TEXT) {
@@ -144,15 +148,14 @@ static enum cli_exit hand_over(const struct cli *c, const struct token *token, c
         cli_show(c, o);
         json_decref(o);
     } else if (fd >= 0) {
-        (void)printf("%s has a token that is good until the end of %s: its id is %s\n", path, last,
-                     token->id);
+        (void)printf("%s now holds a token that is valid through %s. Its ID is %s\n", path, last, token->id);
     } else {
         (void)printf("%s\n", text);
         (void)fflush(stdout);
         (void)cli_fail(c, CLI_DONE,
-                       "it is good until the end of %s and is not shown again: keep it in a file that nobody "
-                       "else may read, which 'token' in the tool's configuration or token_file of the C "
-                       "library names",
+                       "the token is valid through %s and will not be shown again. Save it in a file that "
+                       "only you can read, and point 'token' in the client configuration (or token_file in "
+                       "the C library) to that file",
                        last);
     }
     return CLI_DONE;

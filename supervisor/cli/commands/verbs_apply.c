@@ -32,7 +32,7 @@ static void try_directory(struct cli *c, const json_t *nodes, struct endpoint_se
         const char *why = json_string_value(json_object_get(row, "last_failure"));
         bool is_usable = found != NULL && strcmp(found, "unknown") != 0 && strcmp(found, "none") != 0;
         if (row != NULL && (!is_usable || !json_is_true(json_object_get(row, "reachable")))) {
-            CHECK(json_array_append_new(warnings, json_sprintf("endpoint %s: node %s can't use it: %s", name,
+            CHECK(json_array_append_new(warnings, json_sprintf("endpoint %s: node %s cannot use it: %s", name,
                                                                answers[i].name, why == NULL ? "" : why)) ==
                   0);
         }
@@ -108,9 +108,12 @@ static enum cli_exit check_alone(struct cli *c, const char *path)
     }
     if (c->args.output == OUTPUT_TEXT) {
         cli_warn(c, warnings);
-        (void)printf("%s is good: %zu shards, %zu endpoints, %zu originators\n",
-                     strcmp(path, "-") == 0 ? "standard input" : path, p.model->cluster.shards_count,
-                     p.model->cluster.endpoints_count, p.model->cluster.originators_count);
+        const struct cluster_settings *all = &p.model->cluster;
+        (void)printf("%s is valid: %zu shard%s, %zu endpoint%s, %zu originator%s\n",
+                     strcmp(path, "-") == 0 ? "standard input" : path, all->shards_count,
+                     all->shards_count == 1 ? "" : "s", all->endpoints_count,
+                     all->endpoints_count == 1 ? "" : "s", all->originators_count,
+                     all->originators_count == 1 ? "" : "s");
         json_decref(warnings);
     } else {
         json_t *o = json_pack("{s:i,s:b,s:I,s:I,s:I,s:o}", "v", 1, "good", true, "shards",
@@ -143,13 +146,14 @@ static enum cli_exit check_at_cluster(struct cli *c, const struct request *r, co
         cli_show_plan(c, plan, true);
         table_clean(span_str(source), &line);
         if (count == 0) {
-            bytes_printf(&line, " is good, and in force already\n");
+            bytes_printf(&line, " is valid and already in effect\n");
         } else {
-            bytes_printf(&line, " is good: applying it makes %zu change%s and needs the role ", count,
+            bytes_printf(&line, " is valid. Applying it makes %zu change%s and requires the role ", count,
                          count == 1 ? "" : "s");
             table_cell(json_object_get(plan, "role"), CELL_TEXT, &line);
             bytes_printf(&line, "%s; nothing was changed\n",
-                         json_is_true(json_object_get(plan, "four_eyes")) ? " and a second person" : "");
+                         json_is_true(json_object_get(plan, "four_eyes")) ? " and a second person's approval"
+                                                                          : "");
         }
         cli_write(span_bytes(&line));
         bytes_release(&line);
@@ -170,10 +174,11 @@ enum cli_exit run_apply(struct cli *c)
     enum cli_exit status;
 
     if (path == NULL) {
-        return cli_fail(c, CLI_USAGE, "which file? give it with -f FILE, or -f - for standard input");
+        return cli_fail(c, CLI_USAGE,
+                        "missing the configuration file. Give it with -f FILE, or -f - for standard input");
     }
     if (allow != NULL && strcmp(allow, "retire") != 0) {
-        return cli_fail(c, CLI_USAGE, "--allow %.32s: retire is all that can be allowed", allow);
+        return cli_fail(c, CLI_USAGE, "invalid --allow %.32s: the only valid value is retire", allow);
     }
     if (c->args.option[OPTION_CHECK] != NULL && !is_server_side) {
         return check_alone(c, path);
@@ -181,7 +186,7 @@ enum cli_exit run_apply(struct cli *c)
     source = strcmp(path, "-") == 0 ? "standard input" : path;
     status = cli_read(c, path, CONFIG_SIZE_MAX_BYTES, &yaml);
     if (status == CLI_DONE && memchr(yaml.n == 0 ? (const uint8_t *)"" : yaml.p, '\0', yaml.n) != NULL) {
-        status = cli_fail(c, CLI_FAILED, "%s: this is not text", source);
+        status = cli_fail(c, CLI_FAILED, "%s is not a text file", source);
     }
     /* Here first: a bad file needs no cluster to say so. */
     if (status == CLI_DONE &&

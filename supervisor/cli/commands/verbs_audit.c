@@ -131,13 +131,13 @@ static void sum_up(struct verification *v)
     if (v->signatures > 0 && v->judge == NULL) {
         add_check(
             v, json_null(), "signatures",
-            json_sprintf("%" PRIu64 ", not judged: name the CA of the nodes with --ca FILE", v->signatures));
+            json_sprintf("%" PRIu64 ", not verified. Give the nodes' CA with --ca FILE", v->signatures));
     } else if (v->signed_up_to > 0) {
         add_check(v, json_true(), "signatures",
-                  json_sprintf("%" PRIu64 "; the newest, of %s, vouches for all up to record %" PRIu64,
+                  json_sprintf("%" PRIu64 "; the latest, by %s, covers all records through %" PRIu64,
                                v->signatures, v->signed_by, v->signed_up_to));
     } else if (v->signatures == 0) {
-        add_check(v, json_null(), "signatures", json_string("none: nodes sign when they have certificates"));
+        add_check(v, json_null(), "signatures", json_string("none (only nodes with certificates sign)"));
     }
 }
 
@@ -170,8 +170,8 @@ enum cli_exit run_audit_verify(struct cli *c)
     }
     if (status == CLI_DONE && !v.is_sound) {
         status = cli_fail(c, CLI_CORRUPT,
-                          "the audit trail is not what it was: compare it with another node's "
-                          "('--connect', '--data-dir') and with what was exported");
+                          "the audit trail has been altered. Compare it with another node's (--connect or "
+                          "--data-dir) and with the exported copy");
     }
     tls_identity_unref(own);
     json_decref(v.checks);

@@ -298,7 +298,7 @@ enum cli_exit run_rebalance(struct cli *c)
     size_t failed = 0;
 
     if (!by_load && strcmp(by, "count") != 0) {
-        return cli_fail(c, CLI_USAGE, "--by %.32s: load or count is expected", by);
+        return cli_fail(c, CLI_USAGE, "invalid --by %.32s: expected load or count", by);
     }
     enum cli_exit status = by_load ? measure(c, true, cli_wait, &k) : look(c, true, &k);
     if (status != CLI_DONE) {
@@ -325,6 +325,6 @@ enum cli_exit run_rebalance(struct cli *c)
     json_decref(document);
     return failed == 0
                ? CLI_DONE
-               : cli_fail(c, CLI_FAILED, "%zu of %zu leaders did not move: the same again tries them anew",
+               : cli_fail(c, CLI_FAILED, "%zu of %zu leaders did not move. Run the command again to retry",
                           failed, count);
 }

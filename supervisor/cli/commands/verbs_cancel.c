@@ -70,7 +70,7 @@ static enum cli_exit count_of(struct cli *c, const char *file, struct aba *shard
     json_decref(document);
     if (entries < 1 || entries > ENTRIES_MAX) {
         status = cli_fail(c, CLI_FAILED,
-                          "%s does not say how many payments its file has: cancel them one by one", first);
+                          "%s does not record how many payments its file has. Cancel them one by one", first);
     }
     *count = (size_t)entries;
     return status;
@@ -103,24 +103,23 @@ static void say_rest(const struct cancelling *x, const struct cancelled *sum)
 {
     char aba[ABA_TEXT_SIZE];
     if (sum->open > 0) {
-        (void)cli_fail(x->cli, sum->status, "of %zu it is not known, or nobody could do it: cancel %s again",
-                       sum->open, x->file);
+        (void)cli_fail(x->cli, sum->status, "%zu payment%s may not be canceled. Cancel %s again", sum->open,
+                       sum->open == 1 ? "" : "s", x->file);
     }
     if (sum->late > 0) {
         (void)cli_fail(x->cli, sum->status,
-                       "too late for %zu, their window is closed: 'shardgate files list %s' shows the files, "
-                       "which can be cancelled until they are at the bank",
-                       sum->late, aba_text(x->shard, aba));
+                       "%zu %s past the cutoff and cannot be canceled individually. A whole file can be "
+                       "canceled until it is uploaded: see 'shardgate files list %s'",
+                       sum->late, sum->late == 1 ? "payment is" : "payments are", aba_text(x->shard, aba));
     }
     if (sum->absent > 0) { /* Whoever was past the first payment when it was cancelled sends the rest. */
         (void)cli_fail(x->cli, sum->status,
-                       "%zu have not come and may still be taken: take the file out of all intake "
+                       "%zu %s not arrived and may still be accepted. Remove the file from all intake "
                        "directories, and cancel %s again in a minute%s",
-                       sum->absent, x->file,
-                       x->errs[0] == SG_OK
-                           ? "; if as many are missing then, they don't come any more"
-                           : "; its first payment is not cancelled, so they are taken whenever "
-                             "the file comes again");
+                       sum->absent, sum->absent == 1 ? "payment has" : "payments have", x->file,
+                       x->errs[0] == SG_OK ? ". If the same number is missing then, no more will arrive"
+                                           : ". Its first payment is not canceled, so the missing ones will "
+                                             "be accepted if the file is submitted again");
     }
 }
 
@@ -137,7 +136,7 @@ static enum cli_exit answer(const struct cancelling *x, size_t count)
         cli_show(x->cli, o);
         json_decref(o);
     } else {
-        (void)printf("%zu of %zu payments of %s are cancelled: they go into no file\n", sum.done, count,
+        (void)printf("%zu of %zu payments in %s are canceled and will not be sent\n", sum.done, count,
                      x->file);
     }
     say_rest(x, &sum);
@@ -159,7 +158,8 @@ static enum cli_exit cancel_ahead(struct cancelling *x)
     if (x->cli->args.output != OUTPUT_TEXT) {
         return answer(x, 0);
     }
-    (void)printf("nothing of %s has come, and it is not taken when it does\n", x->file);
+    (void)printf("no payment of %s has arrived, and the file will be rejected if it arrives later\n",
+                 x->file);
     return CLI_DONE;
 }
 

@@ -40,7 +40,7 @@ static enum cli_exit finish(struct cli *c, json_t *rows)
     cli_show(c, document);
     json_decref(document);
     if (failed > 0) {
-        return cli_fail(c, CLI_FAILED, "%zu FAIL, %zu WARN: each of these rows says what to do", failed,
+        return cli_fail(c, CLI_FAILED, "%zu FAIL, %zu WARN. Each of these rows says what to do", failed,
                         warned);
     }
     return warned > 0 && c->args.option[OPTION_CHECK] != NULL ? CLI_DEGRADED : CLI_DONE;
@@ -78,7 +78,7 @@ static void take_node(const struct node_answer *a, json_t *rows)
 
     if (a->document == NULL) {
         add(rows, "FAIL", a->name, "node",
-            "does not answer, or is of an earlier version: 'shardgate nodes list' tells which; start "
+            "the node is unreachable or runs an older version. Check with 'shardgate nodes list', and start "
             "shardgated there");
         return;
     }
@@ -114,7 +114,7 @@ static bool look_at_drill(struct cli *c, const struct cluster_settings *all, con
         char at[TIME_TEXT_SIZE];
         if (all->shards[i].test) {
             if (cli_last_drill(c, all->shards[i].routing_number, r->what, at) != CLI_DONE) {
-                add(rows, "WARN", "-", r->check, "the drill history cannot be read");
+                add(rows, "WARN", "-", r->check, "cannot read the drill history");
                 return false;
             }
             int days = days_since(at);
@@ -124,10 +124,11 @@ static bool look_at_drill(struct cli *c, const struct cluster_settings *all, con
     }
     if (newest < 0 || newest >= DRILL_OLD_DAYS) {
         add(rows, "WARN", "-", r->check,
-            arena_printf(&c->arena, "none within %d days: 'shardgate drill %s %s%s", DRILL_OLD_DAYS, r->verb,
-                         aba, r->advice));
+            arena_printf(&c->arena, "none in the last %d days. Run 'shardgate drill %s %s%s", DRILL_OLD_DAYS,
+                         r->verb, aba, r->advice));
     } else {
-        add(rows, "OK", "-", r->check, arena_printf(&c->arena, "the last one was %d days ago", newest));
+        add(rows, "OK", "-", r->check,
+            arena_printf(&c->arena, "the last one was %d day%s ago", newest, newest == 1 ? "" : "s"));
     }
     return true;
 }
@@ -137,8 +138,8 @@ static bool look_at_drill(struct cli *c, const struct cluster_settings *all, con
 static void look_at_drills(struct cli *c, json_t *rows)
 {
     static const struct rehearsed kinds[] = {
-        {"drill", "", "leader-kill", "' shows whether the others take over"},
-        {"restore", "restore", "restore", " FILE' shows what a backup brings back"},
+        {"drill", "", "leader-kill", "' to test failover"},
+        {"restore", "restore", "restore", " FILE' to test a backup"},
     };
     const struct request r = {.kind = REQUEST_EXPORT};
     struct cluster_settings all;
@@ -148,8 +149,7 @@ static void look_at_drills(struct cli *c, json_t *rows)
 
     if (cli_ask(c, &r, &reply) != SG_OK ||
         cluster_yaml_parse(reply.data, "export", &c->arena, &all, why, sizeof why) != SG_OK) {
-        add(rows, "WARN", "-", "drill",
-            "the configuration can't be read, so nobody knows whether there was one");
+        add(rows, "WARN", "-", "drill", "cannot read the configuration, so the drill history is unknown");
         return;
     }
     for (size_t i = 0; i < all.shards_count; i++) {
@@ -157,8 +157,7 @@ static void look_at_drills(struct cli *c, json_t *rows)
     }
     if (!has_test) {
         add(rows, "WARN", "-", "drill",
-            "no routing number is for tests, so nobody can see a leader fail on purpose: add one with 'test: "
-            "true'");
+            "there is no test shard, so failover cannot be tested. Add a shard with 'test: true'");
     }
     for (size_t i = 0; has_test && i < sizeof kinds / sizeof kinds[0]; i++) {
         if (!look_at_drill(c, &all, &kinds[i], rows)) {

@@ -116,8 +116,8 @@ static enum cli_exit tell(struct cli *c, struct aba shard, const char *what, con
     }
     const char *leader = leader_of(c, shard);
     const char *text = arena_printf(
-        &c->arena, "%s of %s: %s leads now; a request waited %llu ms at most, %llu of %llu were lost", what,
-        node, leader[0] == '\0' ? "nobody" : leader, (unsigned long long)all.longest_ms,
+        &c->arena, "%s of %s: %s leads now. The longest request took %llu ms, and %llu of %llu failed", what,
+        node, leader[0] == '\0' ? "no node" : leader, (unsigned long long)all.longest_ms,
         (unsigned long long)all.lost, (unsigned long long)all.asked);
     cli_drill_note(c, shard, text);
     if (c->args.output == OUTPUT_TEXT) {
@@ -140,8 +140,8 @@ static enum cli_exit tell(struct cli *c, struct aba shard, const char *what, con
     return (all.lost == 0 || may_lose) && leader[0] != '\0'
                ? CLI_DONE
                : cli_fail(c, CLI_FAILED,
-                          "the others did not take over as they should: 'shardgate doctor' says what "
-                          "is wrong, 'shardgate events %s' what happened",
+                          "failover did not work as expected. Run 'shardgate doctor' to find the cause and "
+                          "'shardgate events %s' to see what happened",
                           aba_text(shard, aba));
 }
 
@@ -159,7 +159,7 @@ enum cli_exit run_drill(struct cli *c)
         return CLI_USAGE;
     }
     if (ttl != NULL && (!args_duration(ttl, &for_ms) || for_ms > DRILL_MAX_MS)) {
-        return cli_fail(c, CLI_USAGE, "--ttl %.64s: up to %d s are expected, like 5s", ttl,
+        return cli_fail(c, CLI_USAGE, "invalid --ttl %.64s: expected at most %d seconds, such as 5s", ttl,
                         DRILL_MAX_MS / 1000);
     }
     /* All of it takes longer than other commands may. */
@@ -183,10 +183,10 @@ enum cli_exit run_drill(struct cli *c)
     askers[ASKERS] = (struct asker){.next = &next};
     cli_each(c, ASKERS + 1, ASKERS + 1, ask, askers);
     if (two && !next.is_done) {
-        return cli_fail(
-            c, CLI_FAILED,
-            "nobody took over from %s, so no second one could be lost: 'shardgate doctor' says what is wrong",
-            node);
+        return cli_fail(c, CLI_FAILED,
+                        "no node took over from %s, so the drill did not stop a second node. Run 'shardgate "
+                        "doctor' to find the cause",
+                        node);
     }
     return tell(c, shard, what, node, askers);
 }

@@ -77,7 +77,7 @@ static void take_rows(json_t *base, const char *key, const json_t *other)
 static json_t *silent_row(const char *name)
 {
     return json_pack("{s:s,s:s,s:n,s:s}", "node", name, "class", "unknown", "reachable", "why",
-                     "this node does not answer: 'shardgate nodes list' tells more");
+                     "this node is unreachable. Check with 'shardgate nodes list'");
 }
 
 /* All nodes' rows under the settings that one of them tells. */
@@ -115,7 +115,7 @@ static enum cli_exit judge_probe(const struct cli *c, const json_t *document)
         /* A lesser class is no failure: files go there, and the table says what may need a person. */
         bool is_usable = found != NULL && strcmp(found, "unknown") != 0 && strcmp(found, "none") != 0;
         if (!is_usable || !json_is_true(json_object_get(row, "reachable"))) {
-            return cli_fail(c, CLI_FAILED, "not every node can use the endpoint: the table says why");
+            return cli_fail(c, CLI_FAILED, "some nodes cannot use the endpoint. See the table for the cause");
         }
     }
     return CLI_DONE;
@@ -215,16 +215,14 @@ enum cli_exit run_endpoint_keys(struct cli *c)
     const json_t *rows = json_object_get(document, "nodes");
     cli_show(c, document);
     if (!line_to_paste(rows, &line)) {
-        status = cli_fail(c, CLI_FAILED, "no node was shown a key: the table says why");
+        status = cli_fail(c, CLI_FAILED, "no node received a host key. See the table for the cause");
     } else if (!do_nodes_agree(rows)) {
-        status =
-            cli_fail(c, CLI_FAILED,
-                     "the nodes are shown different keys: somebody may stand between one of them and the "
-                     "bank, or it is a farm of servers. Ask the bank for the keys of each");
+        status = cli_fail(c, CLI_FAILED,
+                          "the nodes received different host keys. The bank may run several servers, or a "
+                          "connection may be intercepted. Ask the bank for the keys of all its servers");
     } else if (c->args.output == OUTPUT_TEXT) {
-        cli_write(
-            span_str("\nNothing was changed. Compare the fingerprints with what the bank says, not by this "
-                     "line alone, then apply the endpoint with\n"));
+        cli_write(span_str("\nNothing was changed. Verify the fingerprints with the bank over a separate "
+                           "channel, then apply the endpoint with\n"));
         cli_write(span_bytes(&line));
     }
     bytes_release(&line);

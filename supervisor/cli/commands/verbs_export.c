@@ -105,11 +105,10 @@ static enum cli_exit take_bytes(struct export *x, enum request_kind kind, const 
     struct sha256 found = sha256_of(span_bytes(&data));
     if (status == CLI_DONE && !has_gone &&
         strcmp(hex_text(span_of(&found, SHA256_SIZE), hex), text_of(row, "sha256")) != 0) {
-        status =
-            cli_fail(x->cli, CLI_CORRUPT,
-                     "%s of shard %s is not what its row says: 'shardgate files verify', and look at that "
-                     "node's disk; nothing was exported",
-                     text_of(row, "name"), x->aba);
+        status = cli_fail(x->cli, CLI_CORRUPT,
+                          "%s of shard %s does not match its stored record. Nothing was exported. Run "
+                          "'shardgate files verify', and check that node's disk",
+                          text_of(row, "name"), x->aba);
     }
     (void)snprintf(name, sizeof name, "%s/%" PRIu64 "-%.300s", room, number_of(row, "id"),
                    text_of(row, "name"));
@@ -161,8 +160,8 @@ static enum cli_exit take_members(struct export *x, const json_t *file)
     if (status == CLI_DONE && json_is_null(json_object_get(file, "totals_of")) &&
         x->payments - before != (json_int_t)number_of(file, "entries")) {
         return cli_fail(x->cli, CLI_CORRUPT,
-                        "file %s of shard %s has %" PRIu64 " payments, and %" JSON_INTEGER_FORMAT
-                        " were given: nothing was exported",
+                        "file %s of shard %s has a payment count of %" PRIu64
+                        ", but the node returned %" JSON_INTEGER_FORMAT ". Nothing was exported",
                         text_of(file, "name"), x->aba, number_of(file, "entries"), x->payments - before);
     }
     return status;
@@ -405,13 +404,14 @@ enum cli_exit run_archive(struct cli *c)
     size_t count = 0;
     char why[512];
     if (c->args.option[OPTION_OUT] == NULL) {
-        return cli_fail(c, CLI_USAGE, "--out DIR is needed: where the archive is to stand");
+        return cli_fail(c, CLI_USAGE, "missing --out DIR: give the directory for the archive");
     }
     enum cli_exit status = check_caller(c);
     status = status == CLI_DONE ? look(&x, &ranges, &count) : status;
     arena_reset(&c->arena);
     if (status == CLI_DONE && count == 0) {
-        (void)cli_fail(c, CLI_DONE, "nothing has stood for its retention that no archive has: none was made");
+        (void)cli_fail(c, CLI_DONE,
+                       "no archive was created, because no unarchived data is past its retention period");
     } else if (status == CLI_DONE) {
         x.out = export_out_new(c->args.option[OPTION_OUT], why, sizeof why);
         status = x.out == NULL ? cli_fail(c, CLI_REFUSED, "%s", why) : make(&x, ranges, count);

@@ -53,7 +53,7 @@ static bool take_answer(struct comparison *m, struct replica *r, const struct re
     const json_t *index = json_object_get(document, "applied_index");
     bool is_its_own = node == NULL || strcmp(node, r->node) == 0;
 
-    r->why = "its answer makes no sense";
+    r->why = "its response is invalid";
     if (is_its_own && node != NULL && digest != NULL && json_is_integer(index)) {
         r->answered = true;
         r->index = (uint64_t)json_integer_value(index);
@@ -98,7 +98,7 @@ static void find_why(struct comparison *m, struct replica *r, uint32_t timeout_m
         r->why = stopped_why(m, document);
         json_decref(document);
     }
-    r->why = r->why == NULL ? "does not serve its replica" : r->why;
+    r->why = r->why == NULL ? "the node is not serving its replica" : r->why;
 }
 
 static void ask(struct comparison *m, struct replica *r)
@@ -112,11 +112,11 @@ static void ask(struct comparison *m, struct replica *r)
 
     r->answered = false;
     if (timeout_ms == 0) {
-        r->why = "the time was over before it was asked: give more with --timeout";
+        r->why = "timed out before the request was sent. Increase --timeout";
         return;
     }
     if (r->address == NULL) {
-        r->why = "its address is not known";
+        r->why = "its address is unknown";
         return;
     }
     if (r->client == NULL &&
@@ -351,9 +351,9 @@ enum cli_exit run_hash(struct cli *c)
     cli_show(c, document);
     json_decref(document);
     if (status == CLI_CORRUPT && !offline) {
-        return cli_fail(
-            c, status,
-            "replicas have different state at the same index: stop and look before a file goes out");
+        return cli_fail(c, status,
+                        "replicas have different state at the same log index. Investigate before the next "
+                        "file is uploaded");
     }
     return status;
 }

@@ -36,7 +36,7 @@ static enum cli_exit begin(struct put *p, const char *path)
     enum cli_exit status = cli_fetch(p->cli, &r, &document);
     if (status == CLI_DONE && cli_waits(p->cli, document)) {
         if (p->cli->args.output == OUTPUT_TEXT) {
-            (void)puts("then say the same command again within an hour: it brings the file");
+            (void)puts("after approval, run the same command again within an hour to download the file");
         }
     } else if (status == CLI_DONE) {
         (void)snprintf(p->number, sizeof p->number, "%lld",

@@ -26,7 +26,7 @@ enum cli_exit run_file_show(struct cli *c)
         return run_list(c);
     }
     if (c->args.option[OPTION_LIMIT] != NULL || c->args.option[OPTION_FROM] != NULL) {
-        return cli_fail(c, CLI_USAGE, "--limit and --from are for its payments: add --members");
+        return cli_fail(c, CLI_USAGE, "--limit and --from apply to the file's payments. Add --members");
     }
     return run_generic(c);
 }
@@ -103,7 +103,8 @@ enum cli_exit run_file_reverse(struct cli *c)
         cli_show_money(c, all);
     }
     if (status == CLI_DONE && refused > 0) {
-        status = cli_fail(c, CLI_FAILED, "%zu were not taken back: the reasons stand above", refused);
+        status = cli_fail(c, CLI_FAILED, "%zu %s not reversed. See the reasons above", refused,
+                          refused == 1 ? "payment was" : "payments were");
     }
     json_decref(all);
     return status;
@@ -115,8 +116,8 @@ enum cli_exit run_file_verify(struct cli *c)
     enum cli_exit status = run_and_keep(c, &document);
 
     if (status == CLI_DONE && !json_is_true(json_object_get(document, "ok"))) {
-        status =
-            cli_fail(c, CLI_CORRUPT, "the file is not what was sealed: do not give it to the bank by hand");
+        status = cli_fail(c, CLI_CORRUPT,
+                          "the file does not match what was sealed. Do not deliver it to the bank manually");
     }
     json_decref(document);
     return status;

@@ -126,8 +126,8 @@ static void show(const struct cli *c, const json_t *o)
         return;
     }
     bytes_printf(&line, "%s %s", leads_text(o, "routing_number"),
-                 c->verb->kind == REQUEST_SHARDS_PROMOTE ? "has a lane of its own:"
-                                                         : "shares a lane with others:");
+                 c->verb->kind == REQUEST_SHARDS_PROMOTE ? "has its own lane:"
+                                                         : "shares a lane with other shards:");
     json_array_foreach(json_object_get(o, "replicas"), i, row)
     {
         bytes_printf(&line, "%s ", i == 0 ? "" : ",");
@@ -174,6 +174,6 @@ enum cli_exit run_own_lane(struct cli *c)
     return status == CLI_DONE || !is_begun
                ? status
                : cli_fail(c, status,
-                          "%zu of %zu nodes have moved it: the same command goes on with the others", moved,
-                          count);
+                          "%zu of %zu nodes have moved the shard. Run the same command again to finish",
+                          moved, count);
 }

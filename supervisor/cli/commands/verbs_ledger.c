@@ -62,7 +62,8 @@ static enum cli_exit judge(const struct cli *c, const json_t *all)
         return CLI_DONE;
     }
     return cli_fail(c, CLI_CORRUPT,
-                    "the figures do not add up: 'shardgate status' and 'shardgate hash' say more; report it");
+                    "the ledger does not balance. Run 'shardgate status' and 'shardgate hash --all' for "
+                    "details, and report this as a bug");
 }
 
 static enum cli_exit ask(struct cli *c, const struct aba *shards, size_t count)
@@ -106,7 +107,7 @@ enum cli_exit run_ledger(struct cli *c)
     enum cli_exit status = CLI_DONE;
 
     if (is_all == (c->args.words_count > 0)) {
-        return cli_fail(c, CLI_USAGE, "name one routing number, or say --all");
+        return cli_fail(c, CLI_USAGE, "give one routing number, or --all");
     }
     if (!is_all && !cli_aba(c, c->args.words[0], &one)) {
         return CLI_USAGE;
@@ -130,7 +131,7 @@ enum cli_exit run_find(struct cli *c)
     const char *const *o = c->args.option;
     if (o[OPTION_NAME] == NULL && o[OPTION_AMOUNT] == NULL && o[OPTION_TRACE] == NULL &&
         o[OPTION_DATE] == NULL) {
-        return cli_fail(c, CLI_USAGE, "say what to look for: --name, --amount, --trace or --date");
+        return cli_fail(c, CLI_USAGE, "give a search filter: --name, --amount, --trace or --date");
     }
     return run_each(c);
 }

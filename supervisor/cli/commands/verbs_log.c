@@ -18,7 +18,8 @@
 #define TAIL_DEFAULT 100
 #define PAGE_ROWS 1000
 #define SINCE_SIZE 32
-#define BAD_SINCE "--since %.40s: write it like 30m, 2h, 2026-11-30 or 2026-11-30T10:00Z (UTC)"
+#define BAD_SINCE \
+    "invalid --since %.40s: expected a value such as 30m, 2h, 2026-11-30 or 2026-11-30T10:00Z (UTC)"
 
 /* Which events are wanted. */
 struct wanted {
@@ -197,7 +198,7 @@ static enum cli_exit tail(struct cli *c, const struct wanted *w, uint64_t *last)
         show(c, w, document);
     }
     if (status == CLI_DONE && c->args.output == OUTPUT_TEXT && json_array_size(found) == w->tail && end > 0) {
-        cli_note(c, "the newest %" PRIu64 "; --tail N shows more, --since TIME those since then", w->tail);
+        cli_note(c, "showing the latest %" PRIu64 ". Use --tail N or --since TIME for more", w->tail);
     }
     json_decref(found);
     return status;
@@ -215,7 +216,7 @@ static enum cli_exit follow(struct cli *c, const struct wanted *w, uint64_t curs
         cli_begin_time(c);
         status = fetch(c, w->shard, cursor, PAGE_ROWS, &document);
         if (status != CLI_DONE) {
-            return cursor == 0 ? status : cli_fail(c, status, "go on with --from %" PRIu64, cursor);
+            return cursor == 0 ? status : cli_fail(c, status, "resume with --from %" PRIu64, cursor);
         }
         more = json_array_size(json_object_get(document, "events")) > 0;
         cursor = number_of(document, "next") > cursor ? number_of(document, "next") : cursor;
@@ -232,10 +233,11 @@ static enum cli_exit follow(struct cli *c, const struct wanted *w, uint64_t curs
 static enum cli_exit check_follow(const struct cli *c)
 {
     if (c->args.option[OPTION_DATA_DIR] != NULL) {
-        return cli_fail(c, CLI_USAGE, "--follow needs a running node: use --connect");
+        return cli_fail(c, CLI_USAGE, "--follow needs a running node. Use --connect");
     }
     if (c->args.output == OUTPUT_JSON) {
-        return cli_fail(c, CLI_USAGE, "--follow never ends, so it is no one document: use -o jsonl");
+        return cli_fail(c, CLI_USAGE,
+                        "--follow streams events, so it cannot print a single JSON document. Use -o jsonl");
     }
     return CLI_DONE;
 }
@@ -393,8 +395,8 @@ static void warn_of_unknown(const struct cli *c, const char *option, const char 
         }
     }
     const char *near = words_nearest(word, known, count);
-    (void)cli_fail(c, CLI_DONE, "warning: %s %.64s: this version knows no such one%s%s%s", option, word,
-                   near == NULL ? "" : ": did you mean '", near == NULL ? "" : near,
+    (void)cli_fail(c, CLI_DONE, "warning: %s %.64s is unknown to this version%s%s%s", option, word,
+                   near == NULL ? "" : ". Did you mean '", near == NULL ? "" : near,
                    near == NULL ? "" : "'?");
 }
 
@@ -430,11 +432,10 @@ enum cli_exit run_audit_list(struct cli *c)
     char at[SINCE_SIZE];
 
     if (by != NULL && !view_is_caller(span_str(by))) {
-        return cli_fail(
-            c, CLI_USAGE,
-            "--by %.64s: who asks has his kind before his name: user/%.64s or service/%.64s; '%s' "
-            "is who sat at a node",
-            by, by, by, CALLER_LOCAL);
+        return cli_fail(c, CLI_USAGE,
+                        "invalid --by %.64s: expected user/%.64s or service/%.64s, or '%s' for a caller on "
+                        "the node itself",
+                        by, by, by, CALLER_LOCAL);
     }
     if (c->args.option[OPTION_VERB] != NULL) {
         check_verb(c, c->args.option[OPTION_VERB]);
@@ -454,10 +455,9 @@ static enum cli_exit follow_of_all(struct cli *c, const struct wanted *w)
     const char *const *o = c->args.option;
     if (o[OPTION_FOLLOW] == NULL || o[OPTION_FROM] != NULL || o[OPTION_TAIL] != NULL ||
         o[OPTION_SINCE] != NULL || o[OPTION_LIMIT] != NULL) {
-        return cli_fail(
-            c, CLI_USAGE,
-            "say which routing number; of all of them 'shardgate events --follow' shows what happens "
-            "from now on, with --kind only some of it");
+        return cli_fail(c, CLI_USAGE,
+                        "give a routing number. To watch new events on all shards, run 'shardgate events "
+                        "--follow', optionally with --kind");
     }
     return follow_all(c, w);
 }
@@ -480,14 +480,14 @@ enum cli_exit run_events(struct cli *c)
     }
     if (o[OPTION_FROM] != NULL &&
         (o[OPTION_TAIL] != NULL || o[OPTION_KIND] != NULL || o[OPTION_SINCE] != NULL)) {
-        return cli_fail(c, CLI_USAGE,
-                        "--from goes forward from a cursor; --tail, --kind and --since look back "
-                        "from the newest");
+        return cli_fail(
+            c, CLI_USAGE,
+            "--from reads forward from a cursor and cannot be combined with --tail, --kind or --since");
     }
     if (o[OPTION_LIMIT] != NULL && o[OPTION_FROM] == NULL) {
         if (o[OPTION_TAIL] != NULL || o[OPTION_KIND] != NULL || o[OPTION_SINCE] != NULL) {
             return cli_fail(c, CLI_USAGE,
-                            "--limit counts from the oldest event; --tail says how many of the newest");
+                            "--limit counts from the oldest event. Use --tail for the latest events");
         }
         c->args.option[OPTION_FROM] = "0";
     }

@@ -85,7 +85,10 @@ static enum cli_exit wait(struct cli *c, const char *operation, struct aba shard
         }
         json_decref(o);
         if (cli_left_ms(c) <= ROUND_MS || !cli_wait(ROUND_MS)) {
-            return cli_fail(c, CLI_UNKNOWN, "it goes on by itself: 'shardgate op wait %s'", operation);
+            return cli_fail(
+                c, CLI_UNKNOWN,
+                "the operation continues in the background. Wait for it with 'shardgate op wait %s'",
+                operation);
         }
     }
 }
@@ -106,8 +109,7 @@ enum cli_exit run_operation(struct cli *c)
         struct span client = verb_default_client(span_str(address), &c->arena);
         if (client.n == 0) {
             return cli_fail(c, CLI_USAGE,
-                            "--client ADDR is needed, too: %.200s has no port that another one follows",
-                            address);
+                            "missing --client ADDR: the client port cannot be derived from %.200s", address);
         }
         cli_argument_span(c, &r, "client", client);
     }
@@ -130,7 +132,7 @@ enum cli_exit run_operation(struct cli *c)
         } else if (has_changes(done) && (only_plan || operation[0] == '\0')) {
             cli_show_changes(done);
         } else {
-            (void)puts(operation[0] == '\0' ? "it is so already: nothing was to be changed" : operation);
+            (void)puts(operation[0] == '\0' ? "already done: nothing was changed" : operation);
         }
     } else {
         status = wait(c, operation, shard, c->verb->kind == REQUEST_OP_CANCEL ? "cancelled" : "done");

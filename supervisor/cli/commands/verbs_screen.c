@@ -11,8 +11,10 @@ static json_t *held_text(const struct cli *c)
 {
     const char *ttl = c->args.option[OPTION_TTL] != NULL ? c->args.option[OPTION_TTL] : "4h";
     return strcmp(ttl, "never") == 0
-               ? json_string("held until a person decides")
-               : json_sprintf("held for %s, then the next window takes it ('--ttl never' keeps it)", ttl);
+               ? json_string("held until an operator releases or cancels it")
+               : json_sprintf(
+                     "held for %s, then sent in the next window (use '--ttl never' to hold it indefinitely)",
+                     ttl);
 }
 
 static json_t *result_json(const struct cli *c, const char *id, const struct question *q)
@@ -28,10 +30,11 @@ static json_t *result_json(const struct cli *c, const char *id, const struct que
         CHECK(json_object_del(answer, "v") == 0);
         CHECK(json_object_update(o, answer) == 0);
         if (proposal != NULL) {
-            CHECK(json_object_set_new(o, "text",
-                                      json_sprintf("somebody else must approve it within a day: 'shardgate "
-                                                   "proposals approve %s'",
-                                                   proposal)) == 0);
+            CHECK(json_object_set_new(
+                      o, "text",
+                      json_sprintf(
+                          "a second person must approve it within a day: 'shardgate proposals approve %s'",
+                          proposal)) == 0);
         } else if (c->verb->kind == REQUEST_TRANSFERS_HOLD &&
                    json_string_length(json_object_get(o, "text")) == 0) {
             CHECK(json_object_set_new(o, "text", held_text(c)) == 0);
@@ -50,7 +53,7 @@ static enum cli_exit run_all(struct cli *c)
     json_t *answer = NULL;
     if (c->args.words_count > 1 || c->args.option[OPTION_REASON] == NULL) {
         if (c->args.words_count > 1 || c->args.option[OPTION_DRY_RUN] == NULL) {
-            return cli_fail(c, CLI_USAGE, "--all needs --reason, and takes no IDs");
+            return cli_fail(c, CLI_USAGE, "--all requires --reason and cannot be combined with IDs");
         }
         c->args.option[OPTION_REASON] = "dry run";
     }

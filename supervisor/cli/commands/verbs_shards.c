@@ -116,7 +116,7 @@ static void show_page(struct cli *c, json_t *document)
     CHECK(json_object_set_new(document, "more", json_boolean(more)) == 0);
     cli_show(c, document);
     if (more) {
-        cli_note(c, "there are more: --from %09" PRIu64, next);
+        cli_note(c, "there are more shards. Continue with --from %09" PRIu64, next);
     }
 }
 
@@ -165,7 +165,7 @@ enum cli_exit run_leader_show(struct cli *c)
 
     if (json_is_null(json_object_get(document, "leader"))) {
         status =
-            cli_fail(c, CLI_UNREACHED, "the shard has no leader: 'shardgate status' says what is missing");
+            cli_fail(c, CLI_UNREACHED, "the shard has no leader. Run 'shardgate status' to find the cause");
     }
     json_decref(document);
     return status;

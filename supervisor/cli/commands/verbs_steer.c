@@ -69,8 +69,9 @@ static json_t *look_at(struct cli *c, const char *node, bool *is_down)
         json_array_foreach(groups, i, row)
         {
             const char *stays = leads_text(row, "stays");
-            CHECK(json_array_append_new(left, json_pack("{s:s,s:s}", "group", leads_text(row, "group"), "why",
-                                                        stays[0] != '\0' ? stays : "it is on its way")) == 0);
+            CHECK(json_array_append_new(
+                      left, json_pack("{s:s,s:s}", "group", leads_text(row, "group"), "why",
+                                      stays[0] != '\0' ? stays : "leader transfer in progress")) == 0);
         }
     }
     leads_release(&l);
@@ -126,16 +127,15 @@ enum cli_exit run_drain(struct cli *c)
     json_decref(document);
     if (!is_known) {
         return cli_fail(c, CLI_UNKNOWN,
-                        "it is drained, and does not say what it leads: say the same again, or look with "
-                        "'shardgate shards list --node %s'",
+                        "the node is drained, but did not report which shards it leads. Run the command "
+                        "again, or check with 'shardgate shards list --node %s'",
                         node);
     }
-    return count == 0
-               ? CLI_DONE
-               : cli_fail(c, CLI_FAILED,
-                          "%s leads %zu still, and goes on giving them away: say the same again to wait, "
-                          "with a longer --timeout, or with --force",
-                          node, count);
+    return count == 0 ? CLI_DONE
+                      : cli_fail(c, CLI_FAILED,
+                                 "%s still leads %zu of its groups and continues to hand them off. To wait, "
+                                 "run the command again, with a longer --timeout or with --force",
+                                 node, count);
 }
 
 /* --- nodes safe-to-stop ------------------------------------------------------------------------ */
@@ -164,7 +164,7 @@ static void judge_groups(struct cli *c, const json_t *groups, const char *node, 
                 bytes_printf(&names, "%s%s", k == 0 ? "" : ", ", json_string_value(name));
             }
             add_unsafe(unsafe, group,
-                       arena_printf(&c->arena, "only %.*s have all of it", (int)names.n,
+                       arena_printf(&c->arena, "up-to-date replicas: only %.*s", (int)names.n,
                                     names.n > 0 ? (const char *)names.p : ""));
             bytes_release(&names);
         }
@@ -188,11 +188,11 @@ static enum cli_exit find_unsafe(struct cli *c, const char *node, const struct a
         judge_groups(c, leads_of(&l, i), node, led, unsafe);
     }
     if (json_object_get(led, "catalog") == NULL) {
-        add_unsafe(unsafe, "catalog", "no node says that it leads it");
+        add_unsafe(unsafe, "catalog", "no node reports being its leader");
     }
     for (size_t i = 0; i < count; i++) {
         if (json_object_get(led, aba_text(shards[i], aba)) == NULL) {
-            add_unsafe(unsafe, aba, "no node says that it leads it");
+            add_unsafe(unsafe, aba, "no node reports being its leader");
         }
     }
     json_decref(led);
@@ -231,10 +231,11 @@ enum cli_exit run_safe_to_stop(struct cli *c)
     CHECK(document != NULL);
     cli_show(c, document);
     json_decref(document);
-    return is_safe
-               ? CLI_DONE
-               : cli_fail(c, CLI_REFUSED,
-                          "these would stand still without %s: 'shardgate status' says who is missing", node);
+    return is_safe ? CLI_DONE
+                   : cli_fail(c, CLI_REFUSED,
+                              "stopping %s would lose quorum for these groups. Run 'shardgate status' to see "
+                              "which nodes are down",
+                              node);
 }
 
 /* --- shards pin ----------------------------------------------------------------------------------- */
@@ -257,9 +258,11 @@ enum cli_exit run_pin(struct cli *c)
     if (status == CLI_DONE) {
         const char *outcome = leads_text(document, "outcome");
         cli_show(c, document);
-        status = strcmp(outcome, "TRANSFERRED") == 0 || strcmp(outcome, "ALREADY_LEADER") == 0
-                     ? CLI_DONE
-                     : cli_fail(c, CLI_FAILED, "it is pinned, and goes to %s as soon as that can be", to);
+        status =
+            strcmp(outcome, "TRANSFERRED") == 0 || strcmp(outcome, "ALREADY_LEADER") == 0
+                ? CLI_DONE
+                : cli_fail(c, CLI_FAILED,
+                           "the shard is pinned, and its leader will move to %s as soon as possible", to);
     }
     json_decref(document);
     return status;

@@ -28,13 +28,13 @@ static void title(const json_t *status, struct bytes *out)
     table_clean(span_str(field(status, "cluster")), out);
     bytes_printf(out, ": ");
     table_clean(span_str(field(status, "health")), out);
-    bytes_printf(out, ", %" JSON_INTEGER_FORMAT " shards",
-                 json_integer_value(json_object_get(shards, "total")));
+    json_int_t total = json_integer_value(json_object_get(shards, "total"));
+    bytes_printf(out, ", %" JSON_INTEGER_FORMAT " shard%s", total, total == 1 ? "" : "s");
     if (json_integer_value(json_object_get(shards, "without_leader")) > 0) {
         bytes_printf(out, ", %" JSON_INTEGER_FORMAT " without a leader",
                      json_integer_value(json_object_get(shards, "without_leader")));
     }
-    bytes_printf(out, ", %s - q ends it\n\n", clock);
+    bytes_printf(out, ", %s - press q to quit\n\n", clock);
 }
 
 static void rows(const struct layout *l, size_t list, const json_t *document, size_t width, struct bytes *out)
@@ -56,7 +56,7 @@ static void attention(json_t *status, size_t width, struct bytes *out)
     }
     rows(&layout_status, 2, status, width, out);
     if (more > 0) {
-        bytes_printf(out, "and %zu more: 'shardgate status'\n\n", more);
+        bytes_printf(out, "and %zu more (see 'shardgate status')\n\n", more);
     }
 }
 
@@ -103,9 +103,9 @@ enum cli_exit run_screen_top(struct cli *c)
     json_t *top = NULL;
 
     if (c->args.output != OUTPUT_TEXT || !screen_begin()) {
-        return cli_fail(
-            c, CLI_USAGE,
-            "this is for a terminal: 'shardgate status' and 'shardgate shards top' print the same once");
+        return cli_fail(c, CLI_USAGE,
+                        "this command needs a terminal. For one-time output, use 'shardgate status' and "
+                        "'shardgate shards top'");
     }
     enum sg_err err = cli_connect(c, &reply);
     if (err != SG_OK) {

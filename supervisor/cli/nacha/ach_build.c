@@ -60,7 +60,7 @@ static enum cli_exit configure(struct cli *c, struct aba shard, struct bytes *se
     const char *path = c->args.option[OPTION_CONFIG];
     struct paper_catalog p;
     if (path == NULL) {
-        return cli_fail(c, CLI_USAGE, "--config names the configuration that the files are made by");
+        return cli_fail(c, CLI_USAGE, "missing --config: give the configuration to build the files with");
     }
     enum cli_exit status = paper_apply(c, path, &p);
     if (status != CLI_DONE) {
@@ -68,7 +68,7 @@ static enum cli_exit configure(struct cli *c, struct aba shard, struct bytes *se
     }
     const struct catalog_shard *s = catalog_model_shard(p.model, shard);
     if (s == NULL) {
-        status = cli_fail(c, CLI_FAILED, "%s: it has no such shard", path);
+        status = cli_fail(c, CLI_FAILED, "%s does not define this shard", path);
     } else {
         *zone = zoneinfo_get(NULL, s->settings.zone); /* paper_apply() has found it. */
         catalog_model_compose(p.model, s, "trial", settings);
@@ -96,9 +96,9 @@ static enum cli_exit fail_trial(const struct building *b, enum sg_err err, const
 {
     progress_end();
     if (!b->is_open) {
-        return cli_fail(b->cli, CLI_FAILED, "the scratch store cannot be opened: %s", b->why_closed);
+        return cli_fail(b->cli, CLI_FAILED, "cannot open the scratch store: %s", b->why_closed);
     }
-    return err == SG_IO ? scratch_fail(b->cli, "the payments do not fit in it, or in half of 'ulimit -v'")
+    return err == SG_IO ? scratch_fail(b->cli, "the payments exceed the free space, or half of 'ulimit -v'")
                         : cli_fail(b->cli, CLI_FAILED, "%s", why);
 }
 
@@ -259,7 +259,7 @@ static enum cli_exit write_file(const struct building *b, const json_t *file)
         left -= n;
     }
     if ((out != NULL && fclose(out) != 0) || !is_good) {
-        return cli_fail(b->cli, CLI_FAILED, "%s/%s: %s: what is there is not all of it",
+        return cli_fail(b->cli, CLI_FAILED, "cannot write %s/%s: %s. The file is incomplete",
                         b->cli->args.option[OPTION_OUT], name_of(file), strerror(errno));
     }
     return CLI_DONE;
@@ -272,7 +272,7 @@ static enum cli_exit write_all(const struct building *b)
         const char *name = name_of(json_array_get(b->files, i));
         if (faccessat(b->dir, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
             return cli_fail(b->cli, CLI_FAILED,
-                            "%s/%s is there already, so nothing was written: move it away, or name another "
+                            "%s/%s already exists, so nothing was written. Move it, or choose another "
                             "directory with --out",
                             b->cli->args.option[OPTION_OUT], name);
         }
@@ -360,7 +360,9 @@ static enum cli_exit show(struct building *b)
     /* These two outputs have no place for it. */
     if ((are_files_shown || c->args.output == OUTPUT_JSONL || c->args.output == OUTPUT_CSV) &&
         lacking + b->counts[FATE_FOLDED] > 0) {
-        cli_note(c, "%" PRIu64 " payments are in no file, %" PRIu64 " came twice: -o json tells which",
+        cli_note(c,
+                 "payments left out of the files: %" PRIu64 "; duplicates: %" PRIu64
+                 ". Use -o json to list them",
                  lacking, b->counts[FATE_FOLDED]);
     }
     json_decref(document);
@@ -405,15 +407,16 @@ static enum cli_exit build(struct building *b, struct aba shard, struct span set
     const char *files = c->args.option[OPTION_FILES_TODAY];
     uint64_t count = 0;
     if (!time_of(c->args.option[OPTION_AT], zone, &o.at_ms)) {
-        return cli_fail(c, CLI_USAGE, "--at wants a time like 2026-11-30T14:00");
+        return cli_fail(c, CLI_USAGE, "invalid --at: expected a time such as 2026-11-30T14:00");
     }
     if (files != NULL && (!args_number(files, &count) || count > FILE_MODIFIERS)) {
-        return cli_fail(c, CLI_USAGE, "--files-today wants a number up to %d", FILE_MODIFIERS);
+        return cli_fail(c, CLI_USAGE, "invalid --files-today: expected a number up to %d", FILE_MODIFIERS);
     }
     o.files_today = (unsigned)count;
     const char *trace = c->args.option[OPTION_TRACE];
     if (trace != NULL && (!args_number(trace, &count) || count % (TRACE_SEQUENCE_MAX + 1) == 0)) {
-        return cli_fail(c, CLI_USAGE, "--trace wants the first trace number: 15 digits, or its last seven");
+        return cli_fail(c, CLI_USAGE,
+                        "invalid --trace: expected the first trace number, as 15 digits or the last seven");
     }
     o.first_trace = trace != NULL ? (uint32_t)(count % (TRACE_SEQUENCE_MAX + 1)) : 0;
     return run_trial(b, &o);
@@ -449,7 +452,7 @@ enum cli_exit run_ach_build(struct cli *c)
     struct aba shard = {0};
     enum cli_exit status = CLI_DONE;
     if (c->args.option[OPTION_SHARD] == NULL) {
-        status = cli_fail(c, CLI_USAGE, "--shard names the routing number whose files are made");
+        status = cli_fail(c, CLI_USAGE, "missing --shard: give the routing number to build files for");
     } else if (!cli_aba(c, c->args.option[OPTION_SHARD], &shard)) {
         status = CLI_USAGE;
     }

@@ -178,7 +178,7 @@ static json_t *next_difference(void *impl, enum cli_exit *status)
         if (!ach_input_next_entry(f, status)) {
             *status = *status != CLI_DONE
                           ? *status
-                          : cli_fail(d->cli, CLI_FAILED, "%s has changed meanwhile", f->input.name);
+                          : cli_fail(d->cli, CLI_FAILED, "%s changed while it was being read", f->input.name);
             return NULL;
         }
         if ((d->marks[place / 8] & 1u << place % 8) != 0) {
@@ -220,7 +220,7 @@ static enum cli_exit show(struct diff *d)
     bool is_same = d->marks_count == 0;
     progress_output_begins();
     if (is_same && d->cli->args.output == OUTPUT_TEXT) {
-        cli_write(span_str("both have the same entries\n"));
+        cli_write(span_str("both files have the same entries\n"));
         return CLI_DONE;
     }
     json_t *document = json_pack("{s:i,s:b}", "v", 1, "same", is_same);
@@ -236,7 +236,7 @@ enum cli_exit run_ach_diff(struct cli *c)
 {
     struct diff d = {.cli = c};
     if (strcmp(c->args.words[0], "-") == 0 && strcmp(c->args.words[1], "-") == 0) {
-        return cli_fail(c, CLI_USAGE, "standard input can be only one of the two files");
+        return cli_fail(c, CLI_USAGE, "only one of the two files can be standard input");
     }
     interrupt_begin(c);
     enum cli_exit status = ach_input_open(c, c->args.words[0], &d.files[0]);

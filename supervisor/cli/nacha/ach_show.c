@@ -77,7 +77,7 @@ enum cli_exit run_ach_show(struct cli *c)
     struct showing s = {.left = UINT64_MAX};
     const char *rows = c->args.option[OPTION_LIMIT];
     if (rows != NULL && !args_number(rows, &s.left)) {
-        return cli_fail(c, CLI_USAGE, "--limit wants a number, not '%s'", rows);
+        return cli_fail(c, CLI_USAGE, "invalid --limit '%s': expected a number", rows);
     }
     interrupt_begin(c);
     enum cli_exit status = ach_input_open(c, c->args.words[0], &s.file);

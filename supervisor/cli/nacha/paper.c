@@ -112,7 +112,7 @@ static bool has_zones(struct paper_catalog *p, const struct cluster_settings *wa
         if (zoneinfo_get(NULL, s->zone) == NULL) {
             (void)snprintf(
                 p->why, sizeof p->why,
-                "line %u: shard %s: zone: %s is not a time zone of this system (try America/New_York)",
+                "line %u: shard %s: zone: %s is not a time zone on this system (try America/New_York)",
                 s->line, aba_text(s->routing_number, aba), span_cstr(s->zone, zone, sizeof zone));
             return false;
         }

@@ -44,7 +44,8 @@ struct spool *scratch_spool_new(void)
 
 enum cli_exit scratch_fail(const struct cli *c, const char *why)
 {
-    return cli_fail(c, CLI_FAILED, "a scratch file in %s: %s: set TMPDIR to a directory that has room",
+    return cli_fail(c, CLI_FAILED,
+                    "cannot use a scratch file in %s: %s. Set TMPDIR to a directory with free space",
                     scratch_dir(), why);
 }
 
@@ -62,7 +63,7 @@ enum cli_exit scratch_rewind(const struct cli *c, FILE *f)
     if (fflush(f) != 0 || fseeko(f, 0, SEEK_SET) != 0) {
         return scratch_fail(c, strerror(errno));
     }
-    return ferror(f) != 0 ? scratch_fail(c, "not all of it could be written") : CLI_DONE;
+    return ferror(f) != 0 ? scratch_fail(c, "the write was incomplete") : CLI_DONE;
 }
 
 /* --- Inputs ------------------------------------------------------------------------------------ */
@@ -70,8 +71,8 @@ enum cli_exit scratch_rewind(const struct cli *c, FILE *f)
 /* How the system says that a mapped file has become shorter, or that its disk has failed. */
 static void on_bus(int number)
 {
-    static const char text[] = "\nshardgate: a file was cut short, or could not be read, while it was in "
-                               "use: the output is not whole\n";
+    static const char text[] =
+        "\nshardgate: a file was truncated or became unreadable while in use. The output is incomplete\n";
     (void)number;
     ssize_t written = write(STDERR_FILENO, text, sizeof text - 1);
     (void)written;
@@ -100,7 +101,7 @@ enum cli_exit input_replace(const struct cli *c, struct input *in, FILE *scratch
 
 static enum cli_exit fail_size(const struct cli *c, const struct input *in)
 {
-    return cli_fail(c, CLI_FAILED, "%s: more than %llu GiB: split it into smaller files", in->name,
+    return cli_fail(c, CLI_FAILED, "%s is larger than %llu GiB. Split it into smaller files", in->name,
                     INPUT_SIZE_MAX_BYTES >> 30);
 }
 

@@ -77,7 +77,8 @@ static void take_settings(struct ach_file *f)
     }
     if (!ach_submission_settings(&reply, &f->arena, &f->settings)) {
         keep(f, CLI_FAILED,
-             span_str("the cluster is of another version than this tool, which can't judge files for it"));
+             span_str(
+                 "cannot validate files for the cluster, because it runs a different version than this CLI"));
     }
 }
 
@@ -160,7 +161,7 @@ static void take_file(void *impl, size_t i)
         return;
     }
     if (!submit_is_ach(f->path, f->input.all)) {
-        find(f, 0, ACH_RULE_ORDER, "this is no NACHA file: JSON is submitted by itself");
+        find(f, 0, ACH_RULE_ORDER, "this is not a NACHA file. Submit a JSON file separately");
         return;
     }
     if (ach_intake_open(&f->intake, (struct ach_content){f->input.all, passed, &f->input}, f->forgiven,
@@ -171,7 +172,7 @@ static void take_file(void *impl, size_t i)
     f->shard = f->intake.destination.n != 0 ? f->intake.destination : f->shard;
     if (f->shard.n == 0) {
         find(f, FH_DESTINATION_AT + 1, ACH_RULE_DESTINATION,
-             "the immediate destination is no routing number: say with --shard which one is meant");
+             "the immediate destination is not a routing number. Give the routing number with --shard");
         return;
     }
     cli_renew_time(c); /* Reading may have taken long. */
@@ -238,8 +239,9 @@ static void say_findings(const struct ach_file *f)
         bytes_printf(&out, "\n");
         table_clean(span_str(name_of(f->path)), &out);
         bytes_printf(&out, "%s",
-                     f->is_duplicate ? ": it repeats an earlier file:\n"
-                                     : ": refused as a whole, nothing of it was submitted now:\n");
+                     f->is_duplicate
+                         ? ": duplicate of an earlier file:\n"
+                         : ": the whole file was rejected, and this attempt submitted nothing:\n");
         table_render(list->columns, list->columns_count, f->findings, true, table_width(), &out);
         if (!f->is_duplicate && ach_intake_is_file(span_str(f->intake.id))) {
             bytes_printf(&out, ACH_INTAKE_BEFORE, f->intake.id, f->intake.id);
@@ -291,7 +293,7 @@ static enum cli_exit answer(struct cli *c, struct ach_file *files, size_t count)
     json_decref(document);
     for (size_t i = 0; i < count; i++) {
         if (files[i].why.n > 0) {
-            (void)cli_fail(c, files[i].status, "%s: nothing of it was submitted now: %.*s",
+            (void)cli_fail(c, files[i].status, "%s: this attempt submitted nothing: %.*s",
                            name_of(files[i].path), (int)files[i].why.n, (const char *)files[i].why.p);
         }
     }

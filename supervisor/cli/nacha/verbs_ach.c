@@ -34,8 +34,8 @@ static enum cli_exit check_stream(const struct cli *c, FILE *in, const char *pat
     ach_check_end(check);
     mem_free(data);
     if (size_bytes > INPUT_SIZE_MAX_BYTES) {
-        return cli_fail(c, CLI_FAILED, "%s: more than %llu GiB, which no NACHA file has", name_of(path),
-                        INPUT_SIZE_MAX_BYTES >> 30);
+        return cli_fail(c, CLI_FAILED, "%s is larger than %llu GiB, which is too large for a NACHA file",
+                        name_of(path), INPUT_SIZE_MAX_BYTES >> 30);
     }
     return ferror(in) ? cli_fail(c, CLI_FAILED, "%s: %s", name_of(path), strerror(errno)) : CLI_DONE;
 }
@@ -87,16 +87,18 @@ static void say_file(const json_t *file)
     const json_t *findings = json_object_get(file, "findings");
     json_int_t count = integer(file, "findings_count");
     table_cell(json_object_get(file, "file"), CELL_TEXT, &out);
-    bytes_printf(&out, ": %" JSON_INTEGER_FORMAT " entries in %" JSON_INTEGER_FORMAT " batches, debits ",
-                 integer(file, "entries"), integer(file, "batches"));
+    json_int_t entries = integer(file, "entries");
+    json_int_t batches = integer(file, "batches");
+    bytes_printf(&out, ": %" JSON_INTEGER_FORMAT " %s in %" JSON_INTEGER_FORMAT " %s, debits ", entries,
+                 entries == 1 ? "entry" : "entries", batches, batches == 1 ? "batch" : "batches");
     table_cell(json_object_get(file, "debit_cents"), CELL_CENTS, &out);
     bytes_printf(&out, ", credits ");
     table_cell(json_object_get(file, "credit_cents"), CELL_CENTS, &out);
     if (count == 0) {
-        bytes_printf(&out, ": nothing is wrong\n");
+        bytes_printf(&out, ": no problems found\n");
     } else {
         bytes_printf(&out, ": %" JSON_INTEGER_FORMAT " finding%s%s\n", count, count == 1 ? "" : "s",
-                     count > ACH_FINDINGS_MAX ? ", of which the first are" : "");
+                     count > ACH_FINDINGS_MAX ? "; the first ones follow" : "");
         table_render(list->columns, list->columns_count, findings, true, table_width(), &out);
     }
     cli_write(span_bytes(&out));
@@ -111,7 +113,7 @@ enum cli_exit run_ach_check(struct cli *c)
     enum cli_exit status = CLI_DONE;
     if (day != NULL && day_parse(span_str(day), &as_of) != SG_OK) {
         json_decref(files);
-        return cli_fail(c, CLI_USAGE, "--as-of wants a day like 2026-11-30, not '%s'", day);
+        return cli_fail(c, CLI_USAGE, "invalid --as-of '%s': expected a date such as 2026-11-30", day);
     }
     interrupt_begin(c);
     for (size_t i = 0; i < c->args.words_count; i++) {

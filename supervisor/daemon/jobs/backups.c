@@ -101,7 +101,8 @@ static void work_run(struct work *w)
         return;
     }
     /* One that is not whole takes no other's place. */
-    (void)snprintf(b->why, sizeof b->why, "%zu groups are damaged here, and not in the newest backup: %.300s",
+    (void)snprintf(b->why, sizeof b->why,
+                   "the latest backup omits %zu of this node's groups because of damage: %.300s",
                    b->taken.damaged, b->taken.why);
 }
 

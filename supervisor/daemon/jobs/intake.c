@@ -90,13 +90,13 @@ static void tell_round(struct intake *x)
         LOG(INTAKE_WAITS, &scope, "why=%s", LOG_TEXT(x->waits));
     }
     if (x->waits[0] != '\0') {
-        (void)snprintf(text, sizeof text, "files wait to be taken in, it is tried again and again: %s",
+        (void)snprintf(text, sizeof text, "files are waiting for intake, and the node keeps retrying: %s",
                        x->waits);
     } else if (x->refused_count > 0) {
-        (void)snprintf(text, sizeof text,
-                       "refused files are in %.200s, and %u texts *.reason that say why: "
-                       "take both away when they are dealt with",
-                       x->config->intake.failed_dir, x->refused_count);
+        (void)snprintf(
+            text, sizeof text,
+            "%u rejected %s in %.200s. Read each .reason file, fix the problem, then remove both files",
+            x->refused_count, x->refused_count == 1 ? "file is" : "files are", x->config->intake.failed_dir);
     }
     node_intake_trouble(x->node, text);
     memcpy(x->told, x->waits, sizeof x->told);
@@ -200,8 +200,8 @@ static void find_run(struct work *w)
     }
     if (x->st.st_size > (off_t)INTAKE_SIZE_MAX_BYTES) {
         bytes_printf(&x->why,
-                     "it has more than %u MiB, which a node does not take by itself: "
-                     "'shardgate transfers submit FILE' does\n",
+                     "the file is larger than the intake limit of %u MiB. Submit it with 'shardgate "
+                     "transfers submit FILE'\n",
                      INTAKE_SIZE_MAX_BYTES >> 20);
         x->ending = ENDING_FAILED;
     } else {
@@ -216,7 +216,7 @@ static void find_run(struct work *w)
         found(x, &(struct ach_finding){.line = 1,
                                        .column = FH_DESTINATION_AT + 1,
                                        .rule = ACH_RULE_DESTINATION,
-                                       .text = "the immediate destination is no routing number"});
+                                       .text = "the immediate destination is not a routing number"});
     }
 }
 
@@ -289,7 +289,8 @@ static void answer_run(struct work *w)
     if (err != SG_OK || r.results_count != x->piece_count) {
         x->ending = ENDING_LATER; /* What was accepted folds the next time. */
         bytes_printf(&x->why, "%s",
-                     err == SG_OK ? "another number of answers" : span_cstr(r.text, text, sizeof text));
+                     err == SG_OK ? "the response has the wrong number of results"
+                                  : span_cstr(r.text, text, sizeof text));
     } else {
         look_at_results(x, &r);
         x->sent_count += x->piece_count;
@@ -337,7 +338,9 @@ static void judge_run(struct work *w)
     CHECK(reply_decode(span_bytes(&x->settings), &x->arena, &r) == SG_OK); /* It was, on the loop. */
     if (!ach_submission_settings(&r, &x->arena, &s)) {
         x->ending = ENDING_LATER;
-        bytes_printf(&x->why, "the shard's leader is of a later version: it can't be judged for it here");
+        bytes_printf(
+            &x->why,
+            "cannot validate the file on this node, because the shard's leader runs a newer version");
         return;
     }
     if (ach_intake_payments(&x->payments, &s, &x->arena) == SG_OK) {
@@ -394,9 +397,9 @@ static void find_done(struct work *w)
 static void say_what_is_in(struct intake *x)
 {
     if (x->accepted_count > 0) {
-        bytes_printf(&x->why, "%zu of its %zu payments are accepted\n", x->accepted_count, x->payments.count);
+        bytes_printf(&x->why, "payments accepted: %zu of %zu\n", x->accepted_count, x->payments.count);
     } else {
-        bytes_printf(&x->why, "nothing of it was accepted now\n");
+        bytes_printf(&x->why, "this attempt accepted no payments\n");
     }
     if (x->is_id_foreign) {
         bytes_printf(&x->why, ACH_OTHER_COMPANY "\n");

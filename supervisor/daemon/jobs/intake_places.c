@@ -40,7 +40,7 @@ bool intake_places_check(const struct intake_config *c, struct bytes *why)
             return false;
         }
         if (!is_one_mount(&dir, &other)) {
-            bytes_printf(why, "%s: files can't be moved there from %s, which is another file system or mount",
+            bytes_printf(why, "cannot move files to %s from %s, which is on a different file system or mount",
                          others[i], c->dir);
             return false;
         }
@@ -106,15 +106,15 @@ enum sg_err intake_move(const struct intake_config *c, const char *to_dir, const
         if (errno == ENOENT) {
             return SG_NOTFOUND;
         }
-        bytes_printf(why, "it can't be moved to %s: %s", to_dir, strerrordesc_np(errno));
+        bytes_printf(why, "cannot move the file to %s: %s", to_dir, strerrordesc_np(errno));
         return SG_IO;
     }
     if (is_as_read(moved, read)) {
         return SG_OK;
     }
     if (!move(moved, c->dir, name, back)) {
-        bytes_printf(why, "%s came under an old name, was read by nobody and can't be moved back: %s", moved,
-                     strerrordesc_np(errno));
+        bytes_printf(why, "%s arrived under a reused name, was not processed, and cannot be moved back: %s",
+                     moved, strerrordesc_np(errno));
         return SG_IO;
     }
     return SG_NOTFOUND;

@@ -39,7 +39,7 @@ static enum sg_err read_whole(struct participants *p, int fd, struct bytes *out)
         }
     } while (n > 0 && out->n <= PARTICIPANTS_SIZE_MAX_BYTES);
     if (n != 0) {
-        say(p, n < 0 ? strerror(errno) : "it is far too large for a directory of participants");
+        say(p, n < 0 ? strerror(errno) : "the file is too large to be a FedACH participant directory");
         return SG_IO;
     }
     return SG_OK;
@@ -52,7 +52,7 @@ static enum sg_err read_file(struct participants *p, int fd)
     struct stat st;
     char why[256];
     if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode)) {
-        say(p, "it is no file");
+        say(p, "it is not a regular file");
         return SG_IO;
     }
     uint64_t now = stamp_of(&st);
@@ -123,9 +123,8 @@ static void take(struct participants *p)
     participants_release(&old);
     participants_release(&p->new_table);
     if (is_half) {
-        say(p, "it has less than half of the participants that it had, which stay in force: a restart of the "
-               "node "
-               "takes it as it is");
+        say(p, "the new file has fewer than half as many participants, so the previous list stays in effect. "
+               "Restart the node to accept the new file");
         p->err = SG_INVALID;
     }
     if (is_wanted && p->err != SG_EXISTS && p->err != SG_BUSY) {

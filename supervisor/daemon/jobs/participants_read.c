@@ -35,7 +35,7 @@ static enum sg_err read_lines(struct span text, struct participant_table *t, cha
         size_t n = size > 0 && text.p[size - 1] == '\r' ? size - 1 : size;
         struct aba rdfi;
         if (n > 0 && (n < LINE_SIZE_MIN || aba_parse(span_of(text.p, ABA_SIZE), &rdfi, NULL) != SG_OK)) {
-            (void)snprintf(why, why_size, "line %zu is no participant of a FedACH directory", line);
+            (void)snprintf(why, why_size, "line %zu is not a FedACH participant record", line);
             return SG_INVALID;
         }
         if (n > 0) {
@@ -107,17 +107,17 @@ static enum sg_err read_json(struct span text, struct participant_table *t, char
     bool is_whole = end > 0 && skip_blanks(text, end) == text.n;
     struct span list = is_whole ? find_list(span_of(text.p, end)) : SPAN_NONE;
     if (list.n == 0) {
-        (void)snprintf(why, why_size, "it is no JSON with a list of participants%s",
+        (void)snprintf(why, why_size, "the file is not a JSON list of participants%s",
                        is_whole  ? ""
-                       : end > 0 ? ": something stands behind it"
-                                 : ": it ends in the middle");
+                       : end > 0 ? " (it has trailing data)"
+                                 : " (it is truncated)");
         return SG_INVALID;
     }
     json_split_init(&split, list);
     while (json_split_next(&split, &one)) {
         if (one.fault != NULL || read_one(one.text, t) != SG_OK) {
             (void)snprintf(why, why_size, "participant %zu %s%s", t->count + 1,
-                           one.fault != NULL ? "is no JSON: " : "has no routingNumber",
+                           one.fault != NULL ? "is not valid JSON: " : "has no routingNumber",
                            one.fault != NULL ? one.fault : "");
             return SG_INVALID;
         }
@@ -140,7 +140,7 @@ enum sg_err participants_read(struct span text, struct participant_table *out, c
     enum sg_err err = is_json ? read_json(span_of(text.p + at, text.n - at), out, why, why_size)
                               : read_lines(text, out, why, why_size);
     if (err == SG_OK && out->count == 0) {
-        (void)snprintf(why, why_size, "it is empty");
+        (void)snprintf(why, why_size, "the file is empty");
         err = SG_INVALID;
     }
     if (err != SG_OK) {
