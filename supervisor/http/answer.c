@@ -196,7 +196,7 @@ void http_give_reply(struct http_visit *v, const struct reply *r)
     if (r->retry_after_ms > 0) {
         const struct http_problem p = {.status = 429,
                                        .code = "toooften",
-                                       .title = "too many requests a second",
+                                       .title = "rate limit exceeded",
                                        .retry_after_s = (r->retry_after_ms + 999) / 1000};
         http_give_problem(v, &p, span_cstr(r->text, text, sizeof text));
         return;

@@ -15,7 +15,8 @@
 
 /* --- Who may come in ------------------------------------------------------------------------------------ */
 
-static const struct http_problem nobody = {.status = 401, .code = "unauthenticated", .title = "nobody known"};
+static const struct http_problem nobody = {
+    .status = 401, .code = "unauthenticated", .title = "authentication required"};
 
 /* A person is shown where to sign in. */
 static void refuse_stranger(struct http_visit *v, const char *why)
@@ -53,21 +54,20 @@ static void recognise(struct http_visit *v)
         v->x->waits = true;
         http_ask(v, &login, logged_in, 0);
     } else if (shown == NULL && v->who[0] == '\0' && v->http->is_sealed && !v->route->is_open) {
-        refuse_stranger(v, "who asks must show a certificate or a token");
+        refuse_stranger(v, "a client certificate or a token is required");
     } else if (shown == NULL) {
         v->x->waits = !v->route->is_open && v->http->options.shares->per_second > 0;
         if (v->x->waits) {
             http_ask(v, &login, logged_in, 0);
         }
     } else if (!v->http->is_sealed && !v->http->is_private) {
-        http_fail(
-            v, SG_REFUSED,
-            "a token is not taken in clear from other machines, as who listens could use it: revoke this "
-            "one, and give the node's file the key tls");
+        http_fail(v, SG_REFUSED,
+                  "tokens from other machines require TLS, because an eavesdropper could reuse them. Revoke "
+                  "this token, and add tls to the node file");
     } else if (strncasecmp(shown, "Bearer ", 7) != 0 || !token_read(span_str(shown + 7), &token)) {
         http_give_problem(v, &nobody,
-                          "what was shown is no token: 'shardgate tokens create' makes one, to be sent as "
-                          "'Authorization: Bearer TOKEN'");
+                          "the credential is not a valid token. Create one with 'shardgate tokens create "
+                          "KIND/NAME', and send it as 'Authorization: Bearer TOKEN'");
     } else {
         (void)token_caller(&token, v->who);
         v->x->waits = true;
@@ -138,19 +138,19 @@ static bool is_packed(const struct http_visit *v)
 static void refuse_size(struct http_visit *v)
 {
     char why[128];
-    (void)snprintf(why, sizeof why, "the content is larger than %zu bytes: send it in parts",
+    (void)snprintf(why, sizeof why, "the request body is larger than %zu bytes. Send it in parts",
                    v->route->body_max_bytes);
     http_fail_large(v, v->route->body_max_bytes > 0
                            ? why
-                           : "this route takes no body: put its arguments in the query string");
+                           : "this route takes no body. Put its arguments in the query string");
 }
 
 static size_t on_head(void *impl, struct http_exchange *x)
 {
     struct http *h = impl;
     struct http_visit *v = mem_zalloc(1, sizeof *v);
-    const struct http_problem type = {.status = 415, .code = "type", .title = "not this type of content"};
-    struct http_problem method = {.status = 405, .code = "method", .title = "not by this method"};
+    const struct http_problem type = {.status = 415, .code = "type", .title = "unsupported media type"};
+    struct http_problem method = {.status = 405, .code = "method", .title = "method not allowed"};
     const char *malformed = "";
     char why[256];
 
@@ -158,7 +158,7 @@ static size_t on_head(void *impl, struct http_exchange *x)
     x->owner = v;
     h->visits_count++;
     if (h->is_leaving) {
-        http_fail(v, SG_STOPPED, "this node is ending: ask another one");
+        http_fail(v, SG_STOPPED, "this node is shutting down. Try another node");
         return 0;
     }
     if (!http_target_read(span_str(x->target), &v->arena, &v->target, &malformed)) {
@@ -171,13 +171,14 @@ static size_t on_head(void *impl, struct http_exchange *x)
     } else if (err != SG_OK) {
         http_fail(v, err, "%s", why);
     } else if (is_strange_page(v)) {
-        http_fail(v, SG_REFUSED, "a page of another site may not ask this node: name it by its address");
+        http_fail(v, SG_REFUSED, "cross-site requests are not allowed. Use the node's own address");
     } else if (!is_of_type(v)) {
-        (void)snprintf(why, sizeof why, "the header 'Content-Type: %s' is expected",
+        (void)snprintf(why, sizeof why, "the request needs the header 'Content-Type: %s'",
                        http_route_type(v->route));
         http_give_problem(v, &type, why);
     } else if (is_packed(v)) {
-        http_give_problem(v, &type, "the content is taken as it is: send it without 'Content-Encoding'");
+        http_give_problem(v, &type,
+                          "compressed bodies are not supported. Send the body without 'Content-Encoding'");
     } else if (x->size_bytes > v->route->body_max_bytes) {
         refuse_size(v);
     } else {
@@ -193,8 +194,7 @@ static void on_request(void *impl, struct http_exchange *x)
     if (x->trouble == 413) {
         refuse_size(v);
     } else if (x->trouble != 0) {
-        http_fail(v, SG_BUSY,
-                  "this node holds as much as it can for its callers: repeat shortly, or ask another node");
+        http_fail(v, SG_BUSY, "this node's request buffers are full. Retry shortly, or try another node");
     } else {
         v->route->run(v);
     }

@@ -21,6 +21,7 @@
 struct gateway_config;
 struct http;
 struct tls_identity;
+struct tracer;
 
 struct http_options {
     const char *address;      /* "tcp://127.0.0.1:7480" */
@@ -34,7 +35,8 @@ struct http_options {
     size_t metrics_shards;                /* That have figures of their own in /metrics. */
     struct loop *home;                    /* Of the node: shares and request() belong to it. */
     struct shares *shares;                /* Those of the client port. */
-    /* As that of struct server_options, for who shows a token. */
+    const struct tracer *tracer;          /* NULL: no spans are recorded. */
+                                          /* As that of struct server_options, for who shows a token. */
     enum sg_err (*login)(void *impl, const char *who, char *why, size_t why_size);
     /* As node_request(). */
     void (*request)(void *impl, const char *who, const char *from, struct span request,

@@ -567,7 +567,8 @@ enum sg_err http_port_open(const struct http_port_options *options, struct http_
     p->again.run = on_again;
     p->watch.run = on_watch;
     if (!daemon_start(p, fd)) { /* It may have closed fd. */
-        (void)snprintf(why, why_size, "%s: libmicrohttpd does not start: is it built with epoll and TLS?",
+        (void)snprintf(why, why_size,
+                       "%s: cannot start libmicrohttpd. Check that it is built with epoll and TLS",
                        options->address);
         tls_identity_unref(p->tls);
         mem_free(p);

@@ -48,7 +48,7 @@ bool http_route_check(const struct http_route *r, const struct request_arg *give
         }
         /* dry_run=True must not be taken for false. */
         *is_given = arg->type != ARG_FLAG || span_is(given->value, "true");
-        (void)snprintf(why, why_size, "%s: true or false is expected", name);
+        (void)snprintf(why, why_size, "%s: must be true or false", name);
         return *is_given || span_is(given->value, "false");
     }
     FOR_EACH_ARG (arg, r->args) {
@@ -57,7 +57,7 @@ bool http_route_check(const struct http_route *r, const struct request_arg *give
         }
     }
     bytes_printf(&known, "%s", known.n == 0 ? " none" : "");
-    (void)snprintf(why, why_size, "there is no argument '%s' here: it takes%.*s", name, (int)known.n,
+    (void)snprintf(why, why_size, "unknown argument '%s'. This route takes%.*s", name, (int)known.n,
                    (const char *)known.p);
     bytes_release(&known);
     return false;

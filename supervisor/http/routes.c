@@ -139,7 +139,7 @@ static bool take_parts(struct http_visit *v, char *why, size_t why_size)
                     : (struct request_arg){span_str(arg->wire),
                                            verb_arg_wire_value(arg, value, &v->arena, &v->routing_number)};
         } else if (aba_parse(value, &v->routing_number, &wrong) != SG_OK) {
-            (void)snprintf(why, why_size, "the routing number in the address: %s", wrong);
+            (void)snprintf(why, why_size, "invalid routing number in the path: %s", wrong);
             return false;
         }
     }
@@ -197,17 +197,16 @@ enum sg_err http_route_find(struct http_visit *v, const char **allow, char *why,
     *allow = v->route == NULL && allowed.n > 0 ? arena_cstr(&v->arena, span_bytes(&allowed)) : NULL;
     bytes_release(&allowed);
     if (v->route == NULL && *allow == NULL && v->target.is_folder) {
-        (void)snprintf(why, why_size, "there is nothing at this address: is there a '/' too many?");
+        (void)snprintf(why, why_size, "no route has this path. Remove the trailing '/'");
         return SG_INVALID;
     }
     if (v->route == NULL && *allow == NULL) {
-        (void)snprintf(
-            why, why_size,
-            "there is nothing at this address: '/v1' lists what there is, and '/ui/' is the page for people");
+        (void)snprintf(why, why_size,
+                       "no route has this path. '/v1' lists the routes, and '/ui/' is the web console");
         return SG_NOTFOUND;
     }
     if (v->route == NULL) {
-        (void)snprintf(why, why_size, "this address takes %s", *allow);
+        (void)snprintf(why, why_size, "this path allows only %s", *allow);
         return SG_UNSUPPORTED;
     }
     return take_parts(v, why, why_size) && judge_args(v, why, why_size) ? SG_OK : SG_INVALID;

@@ -26,13 +26,13 @@ static bool unescape(struct span s, bool is_argument, struct arena *a, struct sp
             int high = i + 2 < s.n ? digit(s.p[i + 1]) : -1;
             int low = high < 0 ? -1 : digit(s.p[i + 2]);
             if (low < 0) {
-                return refuse(why, "a '%' in the address is not followed by two hexadecimal digits");
+                return refuse(why, "a '%' in the URL is not followed by two hexadecimal digits");
             }
             to[n] = (uint8_t)(high * 16 + low);
             i += 2;
         }
         if (to[n] < ' ' || to[n] == 0x7f) {
-            return refuse(why, "a control character stands in the address");
+            return refuse(why, "the URL contains a control character");
         }
     }
     *out = span_of(to, n);
@@ -51,18 +51,18 @@ static struct span cut(struct span *rest, char c)
 static bool read_path(struct span path, struct arena *a, struct http_target *out, const char **why)
 {
     if (path.n == 0 || path.p[0] != '/') {
-        return refuse(why, "the address does not begin with '/'");
+        return refuse(why, "the path does not begin with '/'");
     }
     path = span_of(path.p + 1, path.n - 1);
     while (path.n > 0) {
         bool is_last = memchr(path.p, '/', path.n) == NULL;
         struct span piece = cut(&path, '/');
         if (piece.n == 0) {
-            return refuse(why, "a part of the address is empty: is there a '/' too many?");
+            return refuse(why, "the path has an empty segment. Remove the extra '/'");
         }
         out->is_folder = path.n == 0 && !is_last;
         if (out->parts_count == HTTP_PARTS_MAX) {
-            return refuse(why, "the address has more parts than any that there is");
+            return refuse(why, "the path has too many segments");
         }
         if (!unescape(piece, false, a, &out->parts[out->parts_count++], why)) {
             return false;
@@ -81,14 +81,14 @@ static bool read_args(struct span query, struct arena *a, struct http_target *ou
             continue; /* "?a=1&&b=2" */
         }
         if (out->args_count == REQUEST_ARGS_MAX) {
-            return refuse(why, "there are more arguments behind the '?' than any request takes");
+            return refuse(why, "the query string has too many arguments");
         }
         if (!unescape(name, true, a, &arg->name, why) || !unescape(value, true, a, &arg->value, why)) {
             return false;
         }
         for (size_t i = 0; i < out->args_count; i++) {
             if (span_eq(out->args[i].name, arg->name)) {
-                return refuse(why, "an argument stands behind the '?' twice: which one is meant?");
+                return refuse(why, "the query string has the same argument twice");
             }
         }
         out->args_count++;

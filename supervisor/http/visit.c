@@ -6,6 +6,7 @@
 #include "proto/base/mem.h"
 #include "proto/settings/token.h"
 #include "proto/traceparent.h"
+#include "shard/ports/tracer.h"
 #include "supervisor/http/server.h"
 
 /* What the node is asked for a visit; on one of both loops at a time. */
@@ -41,7 +42,7 @@ static void on_answered(struct task *t)
     struct arena a = ARENA_INIT;
     struct reply r;
     if (reply_decode(span_bytes(&q->reply), &a, &r) != SG_OK) {
-        r = (struct reply){.err = SG_UNKNOWN, .text = span_str("the node's answer could not be read")};
+        r = (struct reply){.err = SG_UNKNOWN, .text = span_str("cannot read the node's response")};
     }
     q->done(q->visit, &r, q->number);
     arena_release(&a);
@@ -106,8 +107,7 @@ static void question_begin(struct question *q)
     }
     const struct reply busy = {
         .err = SG_BUSY,
-        .text =
-            span_str("this node has as many requests as it can hold; repeat shortly or ask another node")};
+        .text = span_str("this node has too many requests in progress. Retry shortly, or try another node")};
     reply_encode(&busy, &q->reply);
     question_end(q);
 }
@@ -159,6 +159,21 @@ static void ask_traced(struct http_visit *v, const struct request *r, struct byt
     request_encode(&traced, out);
 }
 
+void http_trace_invalid(struct http_visit *v)
+{
+    const struct tracer *tracer = v->http->options.tracer;
+    const char *traceparent = http_header(v->x, ARG_TRACEPARENT);
+    struct traced_step s = {.name = request_kind_name(REQUEST_SUBMIT), .is_request = true, .err = SG_INVALID};
+
+    if (tracer == NULL || traceparent == NULL || !traceparent_read(span_str(traceparent), s.trace) ||
+        !trace_is_sampled(span_of(s.trace, TRACE_SIZE))) {
+        return;
+    }
+    s.id = loop_random(v->http->loop) | 1;
+    s.begun_ms = s.ended_ms = loop_wall_ms(v->http->loop);
+    tracer->step(tracer->impl, &s);
+}
+
 void http_ask(struct http_visit *v, const struct request *r,
               void (*done)(struct http_visit *v, const struct reply *r, size_t number), size_t number)
 {
@@ -183,7 +198,7 @@ void http_ask(struct http_visit *v, const struct request *r,
     v->http->open = q;
     if (v->has_session && !sessions_has(&v->http->sessions, &v->session, http_now_ms(v))) {
         const struct reply over = {.err = SG_REFUSED,
-                                   .text = span_str("the session has ended: sign in again")};
+                                   .text = span_str("the session has expired. Sign in again")};
         reply_encode(&over, &q->reply); /* A stream may have stood all the while. */
         question_end(q);
         return;

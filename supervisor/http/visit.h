@@ -34,6 +34,10 @@ struct http_visit {
     void (*drained)(struct http_visit *v); /* Of a stream: it may go on. */
 };
 
+/* Record an error span for a submission that fails validation here, and so never reaches the node. Do nothing unless the
+ * request has a sampled traceparent. */
+void http_trace_invalid(struct http_visit *v);
+
 const struct http_options *http_options_of(const struct http_visit *v);
 /* NULL: all ends, and release() is called for the last of them. */
 struct loop *http_loop(const struct http_visit *v);

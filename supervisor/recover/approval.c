@@ -84,11 +84,10 @@ enum sg_err approval_add(json_t *plan, const struct tls_identity *signer, char w
     json_t *earlier;
 
     if (approval == NULL || !tls_identity_owner(signer, plan_text(plan, "cluster"), who)) {
-        (void)snprintf(
-            why, why_size,
-            "an approval needs the certificate and key of a person of cluster %s, and a token will not do: "
-            "'shardgate init DIR --certificate user/NAME' makes them",
-            plan_text(plan, "cluster"));
+        (void)snprintf(why, why_size,
+                       "an approval needs the certificate and key of a user of cluster %s; a token is not "
+                       "enough. Issue them with 'shardgate init DIR --certificate user/NAME'",
+                       plan_text(plan, "cluster"));
         goto err_after_sign;
     }
     CHECK(json_object_set_new(approval, "by", json_string(who)) == 0);
@@ -99,7 +98,8 @@ enum sg_err approval_add(json_t *plan, const struct tls_identity *signer, char w
         }
     }
     if (json_array_size(list) >= PLAN_APPROVALS_MAX) {
-        (void)snprintf(why, why_size, "the plan has %d approvals, and takes no more", PLAN_APPROVALS_MAX);
+        (void)snprintf(why, why_size, "the plan already has %d approvals, which is the limit",
+                       PLAN_APPROVALS_MAX);
         goto err_after_sign;
     }
     CHECK(json_array_append_new(list, approval) == 0);
@@ -161,7 +161,8 @@ static enum sg_err count_approvals(const json_t *plan, const struct cluster_sett
         if (!is_signed(plan, json_array_get(all, i), trust, who, wrong)) {
             memcpy(last, wrong, sizeof last);
         } else if ((roles_named(c, who) & second) == 0) {
-            (void)snprintf(last, sizeof last, "%s has no such role for all routing numbers", who);
+            (void)snprintf(last, sizeof last, "%s does not have the required role for all routing numbers",
+                           who);
         } else if (strcmp(who, by[0]) != 0) {
             bool is_first = by[0][0] == '\0' && (roles_named(c, who) & 1u << RIGHT_ADMIN) != 0;
             memcpy(by[is_first ? 0 : 1], who, CALLER_SIZE);
@@ -172,13 +173,11 @@ static enum sg_err count_approvals(const json_t *plan, const struct cluster_sett
     }
     const char *one = by[0][0] != '\0' ? by[0] : by[1];
     (void)snprintf(why, why_size,
-                   "the cluster has four eyes: %s must approve the plan, and %s%s has%s%s; nothing was "
-                   "changed. Each says, with "
-                   "his own certificate: 'shardgate recover approve PLAN'",
-                   second == 1u << RIGHT_ADMIN ? "two admins"
-                                               : "its admin and a second person who may approve there",
+                   "four_eyes requires %s to approve the plan, and %s%s has%s%s. Nothing was changed. Each "
+                   "approver must run 'shardgate recover approve PLAN' with their own certificate",
+                   second == 1u << RIGHT_ADMIN ? "two admins" : "the admin and a second authorized user",
                    one[0] == '\0' ? "nobody" : "only ", one,
-                   last[0] == '\0' ? "" : "; an approval does not count: ", last);
+                   last[0] == '\0' ? "" : ". One approval is not valid: ", last);
     return SG_REFUSED;
 }
 
@@ -197,7 +196,9 @@ static enum sg_err read_catalog(const struct refound_options *o, struct catalog_
             return err;
         }
     }
-    (void)snprintf(why, why_size, "the plan takes the catalog from none of these backups: make another");
+    (void)snprintf(why, why_size,
+                   "none of these backups has the catalog that the plan uses. Create a new plan with "
+                   "'shardgate recover plan'");
     return SG_REFUSED;
 }
 
@@ -213,11 +214,10 @@ enum sg_err approval_judge(const struct refound_options *o, char by[2][CALLER_SI
     enum sg_err err = read_catalog(o, m, why, why_size);
     bool needs_second = err == SG_OK && m->cluster.four_eyes != 0;
     if (needs_second && tls->cert[0] == '\0') {
-        (void)snprintf(
-            why, why_size,
-            "the cluster has four eyes, and %s has no key tls, by whose CA approvals are judged: give it the "
-            "cluster's certificates; nothing was changed",
-            o->config->path);
+        (void)snprintf(why, why_size,
+                       "cannot verify the approvals that four_eyes requires: %s has no tls section with the "
+                       "CA. Add the cluster's certificates to it. Nothing was changed",
+                       o->config->path);
         err = SG_REFUSED;
     } else if (needs_second) {
         err = tls_identity_load(&files, &trust, why, why_size);

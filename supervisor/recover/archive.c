@@ -178,7 +178,7 @@ enum sg_err archive_create(const char *path, const struct keyring *keys, struct 
     (void)snprintf(head->program, sizeof head->program, "%s", SHARDGATE_VERSION_TEXT);
     head->key_check = keys != NULL ? check_of(keys) : 0;
     if (access(path, F_OK) == 0) {
-        (void)snprintf(why, why_size, "%s is there already: name another file", path);
+        (void)snprintf(why, why_size, "%s already exists. Choose another file name", path);
         return SG_EXISTS;
     }
     struct archive_writer *w = mem_zalloc(1, sizeof *w);
@@ -279,7 +279,7 @@ struct archive_reader {
 
 static enum sg_err no_backup(const char *path, char *why, size_t why_size)
 {
-    (void)snprintf(why, why_size, "%s is no backup of this program, or its beginning is damaged", path);
+    (void)snprintf(why, why_size, "%s is not a Shardgate backup, or its header is damaged", path);
     return SG_INVALID;
 }
 
@@ -338,9 +338,8 @@ enum sg_err archive_open(const char *path, const struct keyring *keys, struct ar
     enum sg_err err = open_file(path, &file, head, &text, why, why_size);
     if (err == SG_OK && head->key_check != 0 && (keys == NULL || check_of(keys) != head->key_check)) {
         (void)snprintf(why, why_size,
-                       keys == NULL
-                           ? "%s is encrypted: say --key-file with the key-encryption key of its cluster"
-                           : "%s was encrypted with another key than this one",
+                       keys == NULL ? "%s is encrypted. Give the cluster's key-encryption key with --key-file"
+                                    : "%s was encrypted with a different key",
                        path);
         (void)fclose(file);
         err = SG_NOKEY;
@@ -371,9 +370,9 @@ void archive_reader_free(struct archive_reader *r)
 static enum sg_err damaged(const struct archive_reader *r, const char *what, char *why, size_t why_size)
 {
     if (ferror(r->file) != 0) {
-        return failed(r->path, "it can't be read", why, why_size);
+        return failed(r->path, "cannot read the file", why, why_size);
     }
-    (void)snprintf(why, why_size, "%s: %s, at block %" PRIu64 ": take another backup", r->path, what,
+    (void)snprintf(why, why_size, "%s: %s, at block %" PRIu64 ". Use another backup", r->path, what,
                    r->seal.number);
     return SG_CORRUPT;
 }
@@ -384,13 +383,13 @@ static enum sg_err read_block(struct archive_reader *r, char *why, size_t why_si
     uint32_t size;
     size_t extra = 1 + overhead(&r->seal);
     if (r->is_last || !read_size(r->file, &size)) {
-        return damaged(r, "it was cut short", why, why_size);
+        return damaged(r, "the backup is truncated", why, why_size);
     }
     if (size < extra || size > extra + BLOCK_BYTES) {
-        return damaged(r, "it is damaged", why, why_size);
+        return damaged(r, "the backup is damaged", why, why_size);
     }
     if (!read_bytes(r->file, size, &r->sealed)) {
-        return damaged(r, "it was cut short", why, why_size);
+        return damaged(r, "the backup is truncated", why, why_size);
     }
     const uint8_t *p = r->sealed.p;
     r->is_last = p[0] == 1;
@@ -405,7 +404,7 @@ static enum sg_err read_block(struct archive_reader *r, char *why, size_t why_si
         bytes_append_span(&r->stream, data);
     }
     r->seal.number++;
-    return is_good ? SG_OK : damaged(r, "it is damaged", why, why_size);
+    return is_good ? SG_OK : damaged(r, "the backup is damaged", why, why_size);
 }
 
 /* So many bytes of the stream from r->at on. */
@@ -437,7 +436,7 @@ enum sg_err archive_next(struct archive_reader *r, struct archive_record *out, c
     size_t key_size = be32_get(p + 1);
     size_t value_size = be32_get(p + 5);
     if (key_size > KEY_SIZE_MAX_BYTES || value_size > RECORD_SIZE_MAX_BYTES || kind > ARCHIVE_END) {
-        return damaged(r, "a record makes no sense (it may be of a later program)", why, why_size);
+        return damaged(r, "a record is invalid (it may be from a newer version)", why, why_size);
     }
     err = need(r, RECORD_HEAD_SIZE + key_size + value_size, why, why_size);
     if (err != SG_OK) {
@@ -448,7 +447,7 @@ enum sg_err archive_next(struct archive_reader *r, struct archive_record *out, c
     r->at += RECORD_HEAD_SIZE + key_size + value_size;
     r->is_over = kind == ARCHIVE_END;
     if (r->is_over && (!r->is_last || r->at != r->stream.n || fgetc(r->file) != EOF)) {
-        return damaged(r, "something follows its end", why, why_size);
+        return damaged(r, "there is data after the end of the backup", why, why_size);
     }
     return r->is_over ? SG_NOTFOUND : SG_OK;
 }

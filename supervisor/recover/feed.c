@@ -83,15 +83,15 @@ static enum sg_err take(struct feed *f, const struct archive_record *r, size_t *
         f->within = g.id;
         f->group = g.id == f->group.id && !f->is_over ? g : f->group;
     } else if (r->kind == ARCHIVE_GROUP_END && is_ours && r->value.n > 0) {
-        (void)snprintf(
-            why, why_size,
-            "its replica on %s was no source (%.*s): take another node's backup, or an earlier one",
-            f->head.node, (int)r->value.n, (const char *)r->value.p);
+        (void)snprintf(why, why_size,
+                       "the shard's replica on %s could not be backed up (%.*s). Use another node's backup, "
+                       "or an earlier one",
+                       f->head.node, (int)r->value.n, (const char *)r->value.p);
         return SG_CORRUPT;
     } else if (r->kind == ARCHIVE_GROUP_END) {
         f->is_over = f->is_over || is_ours;
     } else if (r->kind != ARCHIVE_ROW && r->kind != ARCHIVE_KEPT && !is_whole_entry) {
-        (void)snprintf(why, why_size, "the backup has records of a later program, or that make no sense");
+        (void)snprintf(why, why_size, "the backup has records that are invalid or from a newer version");
         return SG_UNSUPPORTED;
     } else if (is_ours) {
         *rows += add(f, r);
@@ -144,8 +144,9 @@ static enum sg_err read_all(struct feed *f, char *why, size_t why_size)
         chain[i] = restore_chain(&chain[i], &chain[i + 1]);
     }
     if (err == SG_NOTFOUND && !f->is_over) {
-        (void)snprintf(why, why_size, "%s has nothing of %s: take the backup of a node that held it", f->path,
-                       aba_text((struct aba){(uint32_t)f->group.id}, aba));
+        (void)snprintf(why, why_size,
+                       "%s does not contain shard %s. Use the backup of a node that had a replica of it",
+                       f->path, aba_text((struct aba){(uint32_t)f->group.id}, aba));
         return err;
     }
     return err == SG_NOTFOUND ? SG_OK : err;
@@ -209,7 +210,7 @@ enum sg_err feed_piece(struct feed *f, uint64_t number, struct request_arg out[F
                        size_t why_size)
 {
     if (number >= f->chain.n / DIGEST_SIZE - 1) {
-        (void)snprintf(why, why_size, "the backup has no piece %" PRIu64, number);
+        (void)snprintf(why, why_size, "the backup has no chunk %" PRIu64, number);
         return SG_INVALID;
     }
     enum sg_err err = number < f->pieces_count || f->reader == NULL ? begin(f, why, why_size) : SG_OK;
@@ -217,7 +218,7 @@ enum sg_err feed_piece(struct feed *f, uint64_t number, struct request_arg out[F
         err = read_piece(f, why, why_size);
     }
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "%s can't be read as it was a moment ago", f->path);
+        (void)snprintf(why, why_size, "%s changed or became unreadable during the restore", f->path);
         return err;
     }
     (void)snprintf(f->number, sizeof f->number, "%" PRIu64, number);

@@ -27,7 +27,7 @@ static enum sg_err store_failed(const struct loading *l, enum sg_err err)
     if (err != SG_OK) {
         (void)snprintf(l->why, l->why_size, "%s: group %" PRIu64 ": %s", l->kv->name, l->group.id,
                        err == SG_CORRUPT || err == SG_UNSUPPORTED ? kv_damage()
-                                                                  : "the store can't be written");
+                                                                  : "cannot write to the store");
     }
     return err;
 }
@@ -91,7 +91,7 @@ static enum sg_err apply(struct loading *l, const struct archive_record *r)
 {
     struct group_edit e;
     if (r->key.n != 8 || r->value.n < ENTRY_HEAD_SIZE) {
-        (void)snprintf(l->why, l->why_size, "an entry of group %" PRIu64 " makes no sense", l->group.id);
+        (void)snprintf(l->why, l->why_size, "a log entry of group %" PRIu64 " is invalid", l->group.id);
         return SG_CORRUPT;
     }
     if (strcmp(group_entry_type_name(r->value.p[8]), "command") != 0) {
@@ -130,7 +130,7 @@ static enum sg_err take(struct loading *l, const struct archive_record *r)
     switch (r->kind) {
     case ARCHIVE_GROUP:
         if (archive_group_decode(r->key, r->value, &l->group) != SG_OK) {
-            (void)snprintf(l->why, l->why_size, "the backup has a group that makes no sense");
+            (void)snprintf(l->why, l->why_size, "the backup has an invalid group record");
             return SG_CORRUPT;
         }
         l->kv = l->events->want == NULL ? NULL : l->events->want(l->impl, &l->group);
@@ -146,7 +146,7 @@ static enum sg_err take(struct loading *l, const struct archive_record *r)
     case ARCHIVE_END:
         break;
     }
-    (void)snprintf(l->why, l->why_size, "the backup has records of a later program");
+    (void)snprintf(l->why, l->why_size, "the backup has records from a newer version");
     return SG_UNSUPPORTED;
 }
 

@@ -86,7 +86,8 @@ static enum sg_err read_archives(struct planning *p)
         p->archive = i;
         err = archive_head_read(o->paths[i], &p->heads[i], p->why, p->why_size);
         if (err == SG_OK && strcmp(p->heads[i].cluster, p->heads[0].cluster) != 0) {
-            return refuse(p, SG_REFUSED, "%s is of cluster %s, and %s of %s: name backups of one cluster",
+            return refuse(p, SG_REFUSED,
+                          "%s belongs to cluster %s, but %s belongs to %s. Use backups of one cluster only",
                           o->paths[i], p->heads[i].cluster, o->paths[0], p->heads[0].cluster);
         }
         err = err == SG_OK ? load_archive(o->paths[i], o->keys, &events, p, p->why, p->why_size) : err;
@@ -132,7 +133,7 @@ enum sg_err plan_read_catalog(const char *path, const struct keyring *keys, stru
             kv_abort(&kv, txn);
         }
         if (err != SG_OK) {
-            (void)snprintf(why, why_size, "the catalog can't be read: %s", kv_damage());
+            (void)snprintf(why, why_size, "cannot read the catalog: %s", kv_damage());
         }
     }
     kv_close(&kv);
@@ -153,11 +154,10 @@ static enum sg_err judge_identities(const struct planning *p)
                                            p->heads[i].identity) == 0);
         }
         if (!is_known) {
-            return refuse(
-                p, SG_REFUSED,
-                "%s is of a data directory that the catalog of the others does not know as %s's: of "
-                "another cluster, or of a node that was replaced since: leave it out",
-                p->o->paths[i], p->heads[i].node);
+            return refuse(p, SG_REFUSED,
+                          "%s is not from the data directory that the catalog lists for %s. It is from "
+                          "another cluster, or the node has been replaced since. Leave it out",
+                          p->o->paths[i], p->heads[i].node);
         }
     }
     return SG_OK;
@@ -167,18 +167,18 @@ static enum sg_err read_catalog(struct planning *p)
 {
     const struct candidate *c = best(p, 0);
     if (c == NULL) {
-        return refuse(p, SG_REFUSED, "none of them has a catalog that can be read: it says who holds what");
+        return refuse(p, SG_REFUSED,
+                      "none of the backups has a readable catalog, which is needed to place the replicas");
     }
     enum sg_err err = plan_read_catalog(p->o->paths[c->archive], p->o->keys, p->model, p->why, p->why_size);
     if (err != SG_OK) {
         return err;
     }
     if (p->model->level.level < LEVEL_HOLDS || p->model->nodes_count < REPLICAS_MIN) {
-        return refuse(
-            p, SG_REFUSED,
-            "the cluster stood at level %u, which knows no holds, so nothing could keep its files from "
-            "going twice: recovery needs level %u",
-            p->model->level.level, LEVEL_HOLDS);
+        return refuse(p, SG_REFUSED,
+                      "the cluster was at format version %u, which cannot hold files to prevent duplicate "
+                      "uploads. Recovery needs format version %u",
+                      p->model->level.level, LEVEL_HOLDS);
     }
     return judge_identities(p);
 }
@@ -316,8 +316,8 @@ static enum sg_err groups_json(struct planning *p, json_t *list)
         } else if (!p->o->is_forced) {
             return refuse(
                 p, SG_REFUSED,
-                "shard %s is whole in none of these backups: add one of another node that held it; with "
-                "--force it begins empty, and its payments are lost",
+                "none of these backups has a complete copy of shard %s. Add the backup of another node that "
+                "had a replica, or use --force to start the shard empty and lose its payments",
                 aba_text(s->settings.routing_number, aba));
         }
     }
@@ -388,15 +388,15 @@ enum sg_err plan_parse(struct span text, json_t **out, char *why, size_t why_siz
                        : json_loadb((const char *)text.p, text.n, 0, NULL);
     const char *said = json_string_value(json_object_get(plan, "digest"));
     if (said == NULL || json_integer_value(json_object_get(plan, "v")) != PLAN_VERSION) {
-        (void)snprintf(why, why_size, "this is no plan of 'shardgate recover plan'");
+        (void)snprintf(why, why_size, "the file is not a plan from 'shardgate recover plan'");
         json_decref(plan);
         return SG_INVALID;
     }
     digest_text(plan, digest);
     if (strcmp(said, digest) != 0) {
-        (void)snprintf(
-            why, why_size,
-            "the plan was changed after it was made, and all nodes must follow the same one: make another");
+        (void)snprintf(why, why_size,
+                       "the plan was modified after it was created, and all nodes must follow the same plan. "
+                       "Create a new one with 'shardgate recover plan'");
         json_decref(plan);
         return SG_REFUSED;
     }

@@ -73,7 +73,7 @@ static enum sg_err judge_plan(struct refounding *r)
     const json_t *plan = r->o->plan;
     const struct node_config *c = r->config;
     if (strcmp(plan_text(plan, "cluster"), c->cluster) != 0) {
-        return refuse(r, SG_REFUSED, "the plan is for cluster %s, and %s is of cluster %s",
+        return refuse(r, SG_REFUSED, "the plan is for cluster %s, but %s belongs to cluster %s",
                       plan_text(plan, "cluster"), c->path, c->cluster);
     }
     r->nodes_count = plan_identities(plan, r->identities);
@@ -86,11 +86,10 @@ static enum sg_err judge_plan(struct refounding *r)
         const char *name = plan_node_name(plan, i);
         r->self = strcmp(name, c->node) == 0 ? i : r->self;
         if (is_founder(c, name) != plan_node_is_founder(plan, i) || founders != c->founders_count) {
-            return refuse(
-                r, SG_REFUSED,
-                "the cluster was founded by %zu nodes, and %s was %s of them: 'nodes' in %s must name the "
-                "same ones; their addresses may be others",
-                founders, name, plan_node_is_founder(plan, i) ? "one" : "none", c->path);
+            return refuse(r, SG_REFUSED,
+                          "the cluster had %zu initial members, and %s was %s of them. 'nodes' in %s must "
+                          "list the same names; the addresses may differ",
+                          founders, name, plan_node_is_founder(plan, i) ? "one" : "not one", c->path);
         }
     }
     if (r->self == r->nodes_count) {
@@ -98,11 +97,10 @@ static enum sg_err judge_plan(struct refounding *r)
     }
     return memcmp(&r->identities[r->self], &nobody, sizeof nobody) != 0
                ? SG_OK
-               : refuse(
-                     r, SG_REFUSED,
-                     "node %s had been removed, or had not come yet: it comes with an empty data directory, "
-                     "by 'shardgate nodes add', when the others run",
-                     c->node);
+               : refuse(r, SG_REFUSED,
+                        "node %s had been removed, or had not joined yet. When the other nodes are running, "
+                        "add it with an empty data directory and 'shardgate nodes add'",
+                        c->node);
 }
 
 /* Each backup of the plan, by its own id, whatever its file is called now. */
@@ -122,7 +120,7 @@ static enum sg_err judge_archives(const struct refounding *r)
             is_there = strcmp(head.id, plan_text(row, "id")) == 0;
         }
         if (!is_there) {
-            return refuse(r, SG_REFUSED, "the plan was made with %s, too: name that backup as well",
+            return refuse(r, SG_REFUSED, "the plan also needs %s. Add that backup to the command",
                           plan_text(row, "file"));
         }
     }
@@ -175,17 +173,16 @@ static enum sg_err judge_lane(const struct refounding *r, const char *path, size
     lane_path(r, NEW_DIR, 0, first);
     if (is_ours && (lane == 0 || access(first, F_OK) != 0)) {
         return refuse(r, SG_REFUSED,
-                      "this plan was followed here already: start the node; if its directory is lost later, "
-                      "'shardgate nodes replace %s' brings it back",
+                      "this plan was already applied here. Start the node. If its data directory is lost "
+                      "later, use 'shardgate nodes replace %s'",
                       r->config->node);
     }
     return is_ours || r->o->may_move_aside
                ? SG_OK
-               : refuse(
-                     r, SG_EXISTS,
-                     "%s is a node's data directory already: a backup is restored into a new one; to go on "
-                     "after a lost majority see 'shardgate help recover plan'",
-                     r->config->data_dir);
+               : refuse(r, SG_EXISTS,
+                        "%s is already a node's data directory, and a backup must be restored into a new "
+                        "one. To recover from a lost quorum, see 'shardgate help recover plan'",
+                        r->config->data_dir);
 }
 
 static enum sg_err judge_directory(const struct refounding *r)
@@ -200,7 +197,8 @@ static enum sg_err judge_directory(const struct refounding *r)
         lane_path(r, "", i, path);
         err = lmdb_lock_take(path, LMDB_LOCK_NAME, true, &lock, r->why, r->why_size);
         if (err != SG_OK) {
-            return err == SG_BUSY ? refuse(r, err, "node %s runs: stop it first", r->config->node) : err;
+            return err == SG_BUSY ? refuse(r, err, "node %s is running. Stop it first", r->config->node)
+                                  : err;
         }
         lmdb_lock_release(lock);
         err = judge_lane(r, path, i);
@@ -366,7 +364,7 @@ static enum sg_err one_loaded(void *impl, struct kv *kv, const struct archive_gr
     }
     err = err == SG_OK ? count_one(r) : err;
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "its rows can't be restored: %s",
+        (void)snprintf(why, why_size, "cannot restore the shard's data: %s",
                        err == SG_CORRUPT || err == SG_UNSUPPORTED ? kv_damage() : sg_err_text(err));
     }
     r->out->applied = g->last;
@@ -388,7 +386,8 @@ enum sg_err refound_rehearse(const char *path, const struct keyring *keys, struc
     err = err == SG_OK ? load_archive(path, keys, &events, &r, why, why_size) : err;
     if (err == SG_OK && !r.found) {
         char aba[ABA_TEXT_SIZE];
-        (void)snprintf(why, why_size, "%s has nothing of %s: take backups on nodes that hold it", path,
+        (void)snprintf(why, why_size,
+                       "%s does not contain shard %s. Take backups on nodes that have a replica of it", path,
                        aba_text(shard, aba));
         err = SG_NOTFOUND;
     }
@@ -471,7 +470,7 @@ static enum sg_err sign_lanes(struct refounding *r)
             }
         }
     }
-    return err == SG_OK ? err : refuse(r, err, "%s: the new stores can't be written", r->config->data_dir);
+    return err == SG_OK ? err : refuse(r, err, "%s: cannot write the new stores", r->config->data_dir);
 }
 
 static enum sg_err move(const struct refounding *r, const char *from, const char *to, size_t lane)

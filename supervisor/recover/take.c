@@ -251,18 +251,17 @@ static enum sg_err judge_catalog(struct kv *kv, struct kv_txn *txn, struct keyri
     enum sg_err err = catalog_model_load(m, &rows);
     rows_release(&rows);
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "the catalog can't be read: %s", kv_damage());
+        (void)snprintf(why, why_size, "cannot read the catalog: %s", kv_damage());
     } else if (m->nodes_count == 0) {
-        (void)snprintf(why, why_size, "%s: its cluster has not begun yet", kv->name);
+        (void)snprintf(why, why_size, "%s: the node's cluster has not formed yet", kv->name);
         err = SG_NOTFOUND;
     } else if (m->keys_count > 0 && keys == NULL) {
-        (void)snprintf(
-            why, why_size,
-            "the cluster encrypts its payments, so its backups are encrypted, too: say --key-file with the "
-            "nodes' key-encryption key");
+        (void)snprintf(why, why_size,
+                       "the cluster encrypts its payments, so its backups must be encrypted too. Give the "
+                       "nodes' key-encryption key with --key-file");
         err = SG_NOKEY;
     } else if (keys != NULL && catalog_keys_open(m, keys) != 0) {
-        (void)snprintf(why, why_size, "this is not the key-encryption key of the cluster");
+        (void)snprintf(why, why_size, "this is not the cluster's key-encryption key");
         err = SG_NOKEY;
     }
     catalog_model_free(m);
@@ -369,7 +368,8 @@ static enum sg_err nothing_moved(const struct take_source *source, const struct 
     err = read_own_lanes(kv, txn, &now, &used, why, why_size);
     source->close(source->impl);
     if (err == SG_OK && now.generation != own->generation) {
-        (void)snprintf(why, why_size, "a routing number went to another lane meanwhile: take it again");
+        (void)snprintf(why, why_size,
+                       "a shard moved to another lane during the backup. Take the backup again");
         return SG_BUSY;
     }
     return err;

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "supervisor/node/requests/rights.h"
+
 /* Takes the document; free() gives the text back to jansson's own allocator. */
 static char *compact(json_t *document)
 {
@@ -66,7 +68,7 @@ bool call_view_init(struct call *c, struct call_view *v, struct lane *lane, uint
         return false;
     }
     if (limit < 1 || limit > LIST_ROWS_MAX) {
-        call_fail(c, SG_INVALID, "limit: %llu rows; 1 to %d are allowed", (unsigned long long)limit,
+        call_fail(c, SG_INVALID, "limit: %llu is out of range. Use 1 to %d", (unsigned long long)limit,
                   LIST_ROWS_MAX);
         return false;
     }
@@ -94,8 +96,7 @@ enum sg_err call_view_begin(struct call_view *v)
 
     if (err != SG_OK) {
         v->view.err = err;
-        (void)snprintf(v->view.why, sizeof v->view.why,
-                       "the store of this node cannot be read: ask another node");
+        (void)snprintf(v->view.why, sizeof v->view.why, "cannot read this node's store. Try another node");
         return err;
     }
     rows_init(&v->rows, v->kv, txn, v->rows.group);
@@ -149,4 +150,20 @@ uint64_t verb_file_number(struct call *c, struct lane_slot *s)
         call_fail(c, v.view.err, "%s", v.view.why);
     }
     return number;
+}
+
+void console_add_zone(const struct call *c, json_t *answer)
+{
+    struct aba number;
+    struct sight sight;
+
+    if (c->node->model == NULL || (c->roles & (1u << RIGHT_READ | 1u << RIGHT_ADMIN)) == 0 ||
+        aba_parse(request_arg(&c->request, "zone_of"), &number, NULL) != SG_OK) {
+        return;
+    }
+    const struct catalog_shard *shard = catalog_model_shard(c->node->model, number);
+    rights_sight(c, &sight);
+    if (shard != NULL && sight_has(&sight, number)) {
+        view_add(answer, "zone", view_text(shard->settings.zone));
+    }
 }

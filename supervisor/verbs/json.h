@@ -45,6 +45,11 @@ size_t shards_stranded(const struct node *n, struct symptoms *list);
 void steering_text(const struct steering_settings *s, const char *what, char *text, size_t text_size);
 /* Rows of status: what people steer, and that this node is slow. */
 void steering_attention(const struct node *n, struct symptoms *list);
+/* Add "zone" to the answer of a ping from the web console: the time zone of the shard that the argument zone_of names.
+ * Add nothing if the caller may not read that shard. */
+void console_add_zone(const struct call *c, json_t *answer);
+/* If the request is an approval, add the proposed verb to its answer, and what remains to be done. */
+void proposal_describe(const struct call *c, json_t *answer);
 /* A decimal argument; fallback when absent. false: malformed, the call has been answered. */
 bool call_number(struct call *c, const char *name, uint64_t fallback, uint64_t *out);
 /* The number of the file that the request names; 0: the call has been answered. */

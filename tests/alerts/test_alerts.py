@@ -72,7 +72,7 @@ def main():
     problems += [f"{name}: a runbook without an alert" for name in books - alerts]
     problems += [f"{name}: {TESTS} does not let it ring" for name in alerts - tested]
     known = figures()
-    for path in (RULES, "docs/dashboards/shardgate.json", "docs/http.md"):
+    for path in (RULES, "docs/dashboards/shardgate.json", "docs/operations.md"):
         for name in sorted(set(re.findall(r"\bshardgate_(\w+)", read(path))) - known):
             problems.append(f"{path}: shardgate_{name}: no node tells it")
     for words in (["check", "rules", RULES], ["test", "rules", TESTS]):

@@ -284,7 +284,8 @@ void http_run_events(struct http_visit *v)
         if (span_is(arg->name, "kind")) {
             if (!event_is_kind(arg->value)) { /* It would never say anything, which looks like good news. */
                 http_fail(v, SG_INVALID,
-                          "kind: there are no events %.*s: 'file.hold' is a kind, 'file' a family",
+                          "kind: unknown event kind %.*s. Give a kind, such as 'file.hold', or a family, "
+                          "such as 'file'",
                           (int)arg->value.n, (const char *)arg->value.p);
                 return;
             }

@@ -19,10 +19,11 @@ static json_t *document_of(const struct http_taking *t, const char *outcome)
 static void refuse(struct http_visit *v, struct http_taking *t)
 {
     json_t *more = document_of(t, "refused");
+    http_trace_invalid(v);
     view_add(more, "findings", json_incref(t->findings));
     const struct http_problem p = {
         .status = 422, .code = "rejected", .title = "the file was not accepted", .more = more};
-    http_give_problem(v, &p, "nothing of it was submitted: the findings say what is wrong, by line and rule");
+    http_give_problem(v, &p, "no payments were submitted. The findings list each error by line and rule");
 }
 
 /* Only what was not taken: a file may have as many payments as an answer has no room for. */
@@ -54,11 +55,12 @@ static void finish(struct http_visit *v, struct http_taking *t)
         {"accepted", 201, NULL, NULL},
         {"folded", 200, NULL, NULL},
         {"incomplete", 207, NULL, NULL},
-        {"cancelled", 409, "conflict", "the file was cancelled"},
-        {"abandoned", 409, "conflict", "the file that its payments went into was given up"},
-        {"refused", 409, "conflict", "the first payment of the file was refused, and the file with it"},
-        {"unavailable", 503, "unavailable", "nothing was done: send it again"},
-        {"unknown", 504, "unknown", "it may or may not have been accepted: send the same again, it folds"},
+        {"cancelled", 409, "conflict", "the file was canceled"},
+        {"abandoned", 409, "conflict", "the outbound file with its payments was abandoned"},
+        {"refused", 409, "conflict", "the file was rejected because its first payment was rejected"},
+        {"unavailable", 503, "unavailable", "nothing was submitted. Send the file again"},
+        {"unknown", 504, "unknown",
+         "the outcome is unknown. Send the same file again; no payment is accepted twice"},
     };
     if (t->is_dry) {
         http_give_json(v, 200, document_of(t, "right"));

@@ -77,7 +77,7 @@ static void answered(struct http_visit *v, const struct reply *r, size_t number)
     }
     if (t->at < t->batch->count && http_now_ms(v) >= t->until_ms) {
         submission_leave(&s->all, t->batch, t->at,
-                         "not sent, because the others took too long: send the file again");
+                         "not submitted, because earlier payments took too long. Send the file again");
         t->at = t->batch->count;
     }
     if (t->at < t->batch->count) {
@@ -98,7 +98,7 @@ static void judge(struct http_visit *v, const struct reply *r, size_t number)
         return;
     }
     if (!ach_submission_settings(r, &v->arena, &s)) {
-        http_fail(v, SG_UNAVAILABLE, "the shard's leader is of a later version: ask another node");
+        http_fail(v, SG_UNAVAILABLE, "the shard's leader runs a newer version. Try another node");
         return;
     }
     enum sg_err err = ach_intake_payments(&t->intake, &s, &v->arena);
@@ -132,21 +132,21 @@ void http_taking_begin(struct http_visit *v, struct http_taking *t, struct bytes
         t->intake.destination.n != t->shard.n) {
         http_taking_find(
             t, 1, FH_DESTINATION_AT + 1, ACH_RULE_DESTINATION,
-            "the immediate destination is another routing number than the one that its shard key is "
-            "mapped to");
+            "the immediate destination differs from the routing number that the shard key is mapped to");
         err = SG_INVALID;
     }
     t->shard = t->intake.destination.n != 0 ? t->intake.destination : t->shard;
     if (err == SG_OK && t->name.n > 0 && !ach_intake_name(&t->intake, t->name, t->key)) {
-        http_fail(v, SG_INVALID,
-                  "the file's id has up to %d characters, its shard key up to %d, of A-Z a-z 0-9 - _ .",
-                  ACH_INTAKE_NAME_SIZE_MAX, ACH_INTAKE_KEY_SIZE_MAX);
+        http_fail(
+            v, SG_INVALID,
+            "the file ID may have up to %d characters and the shard key up to %d, from A-Z a-z 0-9 - _ .",
+            ACH_INTAKE_NAME_SIZE_MAX, ACH_INTAKE_KEY_SIZE_MAX);
         return;
     }
     if (err == SG_OK && t->shard.n == 0) {
         http_taking_find(
             t, 1, FH_DESTINATION_AT + 1, ACH_RULE_DESTINATION,
-            "the immediate destination is no routing number: say with routing_number which one is meant");
+            "the immediate destination is not a routing number. Name the shard with routing_number");
         err = SG_INVALID;
     }
     if (err != SG_OK) {
@@ -155,11 +155,10 @@ void http_taking_begin(struct http_visit *v, struct http_taking *t, struct bytes
     }
     if (t->intake.entries_count > HTTP_TRANSFERS_MAX) { /* Each takes much more than its line. */
         char why[HTTP_DETAIL_SIZE];
-        (void)snprintf(
-            why, sizeof why,
-            "the file has %zu payments, and at most %d may come at once: 'shardgate transfers submit' takes "
-            "it, or put it into the directory of a node's intake",
-            t->intake.entries_count, HTTP_TRANSFERS_MAX);
+        (void)snprintf(why, sizeof why,
+                       "the file has %zu payments, and the limit for one request is %d. Submit it with "
+                       "'shardgate transfers submit FILE', or put it in a node's intake directory",
+                       t->intake.entries_count, HTTP_TRANSFERS_MAX);
         http_fail_large(v, why);
         return;
     }

@@ -39,26 +39,31 @@ static void give_one(struct http_visit *v, struct posted *p, json_t *row)
         return;
     }
     if (r->verdict == REJECTED && r->code == REJECT_TOO_OLD) {
-        problem = (struct http_problem){.status = 410,
-                                        .code = reject_code_name(r->code),
-                                        .title = "the id was accepted before, long ago",
-                                        .more = row};
+        problem =
+            (struct http_problem){.status = 410,
+                                  .code = reject_code_name(r->code),
+                                  .title = "the ID belongs to a payment that is past its retention period",
+                                  .more = row};
     } else if (r->verdict == REJECTED && r->code == REJECT_ID_USED) {
         problem = (struct http_problem){.status = 409,
                                         .code = reject_code_name(r->code),
-                                        .title = "the id has another payment",
+                                        .title = "the ID is already used by a different payment",
                                         .more = row};
     } else if (r->verdict == REFUSED) {
-        problem = (struct http_problem){
-            .status = 403, .code = "refused", .title = "nothing was done with it", .more = row};
+        problem = (struct http_problem){.status = 403,
+                                        .code = "refused",
+                                        .title = "the payment was refused and not submitted",
+                                        .more = row};
     } else if (r->verdict == UNAVAILABLE) {
-        problem = (struct http_problem){
-            .status = 503, .code = "unavailable", .title = "nothing was done: send it again", .more = row};
+        problem = (struct http_problem){.status = 503,
+                                        .code = "unavailable",
+                                        .title = "the payment was not submitted; send it again",
+                                        .more = row};
     } else if (r->verdict == UNKNOWN) {
         problem = (struct http_problem){
             .status = 504,
             .code = "unknown",
-            .title = "it may or may not have been accepted: send the same again, it folds",
+            .title = "the outcome is unknown; send the same payment again, which is idempotent",
             .more = row};
     }
     http_give_problem(v, &problem, span_cstr(r->reason, text, sizeof text));
@@ -120,7 +125,7 @@ static bool is_late(const struct http_visit *v, const struct posted *p)
 static void leave(struct posted *p, size_t number)
 {
     submission_leave(&p->all, &p->batches[number], p->at[number],
-                     "not sent, because the others took too long: send it again");
+                     "not submitted, because earlier payments took too long. Send it again");
 }
 
 /* The transfers of a routing number go in their order, those of some of them at once. */
@@ -174,6 +179,16 @@ static bool is_dry_run(const struct http_visit *v)
     return false;
 }
 
+static bool has_invalid(const struct transfer_list *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        if (list->items[i].reason.n > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void http_run_submit(struct http_visit *v)
 {
     const struct transfer_usual usual = {.id = key_of(v), .count_max = HTTP_TRANSFERS_MAX};
@@ -186,6 +201,9 @@ void http_run_submit(struct http_visit *v)
     p->all.is_dry_run = is_dry_run(v);
     enum sg_err err =
         transfer_json_parse(span_bytes(&v->x->body), &usual, &v->arena, &p->all.list, why, sizeof why);
+    if (err != SG_OK || has_invalid(&p->all.list)) {
+        http_trace_invalid(v);
+    }
     if (err == SG_TOOBIG) {
         http_fail_large(v, why);
         return;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "supervisor/base/zoneinfo.h"
 #include "supervisor/http/http.h"
 #include "supervisor/http/routes.h"
 #include "supervisor/http/ui/assets.h"
@@ -60,10 +61,10 @@ static void met(struct http_visit *v)
     } else if (v->who[0] == '\0') {
         http_send_to_login(v);
     } else {
-        http_fail(
-            v, SG_REFUSED,
-            "%s may read nothing here: it needs the role read, which an admin gives by 'shardgate apply'",
-            ui_text(ping->document, "caller"));
+        http_fail(v, SG_REFUSED,
+                  "%s is not authorized: the console needs the role read. An admin can grant it with "
+                  "'shardgate apply -f FILE'",
+                  ui_text(ping->document, "caller"));
     }
 }
 
@@ -73,11 +74,18 @@ void http_run_page(struct http_visit *v)
     struct http_page_question *ping = arena_alloc(&v->arena, sizeof *ping);
     *ping = (struct http_page_question){
         .kind = REQUEST_PING, .args = {{span_str("caller"), span_str("true")}}, .args_count = 1};
+    if (v->routing_number.n != 0) {
+        char *aba = arena_alloc(&v->arena, ABA_TEXT_SIZE);
+        ping->args[ping->args_count++] =
+            (struct request_arg){span_str("zone_of"), span_str(aba_text(v->routing_number, aba))};
+    }
     p->documents = json_array();
     int64_t now_ms = loop_wall_ms(http_loop(v));
     p->viewer = (struct ui_viewer){.has_session = v->has_session,
                                    .now = time_text(now_ms, p->now),
-                                   .since = time_text(now_ms - UI_PAST_MS, p->since)};
+                                   .since = time_text(now_ms - UI_PAST_MS, p->since),
+                                   .now_ms = now_ms,
+                                   .zone = zoneinfo_get};
     v->work = p;
     v->release = release;
     http_page_ask(v, ping, 1, met);
@@ -103,7 +111,7 @@ bool http_page_number(struct http_visit *v, const char *name, uint64_t *out)
     char *end;
     *out = strtoull(text, &end, 10);
     if (text[0] != '\0' && (strspn(text, "0123456789") != strlen(text) || *out > UI_NUMBER_MAX)) {
-        http_fail(v, SG_INVALID, "%s: a number up to %llu is expected", name,
+        http_fail(v, SG_INVALID, "%s: must be a number of at most %llu", name,
                   (unsigned long long)UI_NUMBER_MAX);
         return false;
     }
@@ -151,7 +159,7 @@ static void show_shards(struct http_visit *v)
         return;
     }
     ui_begin(&out, &p->viewer, VIEW_SHARDS, "Shards", "");
-    ui_show_shards(&out, p->questions[0].document, &filter);
+    ui_show_shards(&out, &p->viewer, p->questions[0].document, &filter);
     http_page_give(v, &out);
 }
 
@@ -174,7 +182,7 @@ static void show_nodes(struct http_visit *v)
         return;
     }
     ui_begin(&out, &p->viewer, VIEW_NODES, "Nodes", "");
-    ui_show_nodes(&out, p->questions[0].document, p->questions[1].document);
+    ui_show_nodes(&out, &p->viewer, p->questions[0].document, p->questions[1].document);
     http_page_give(v, &out);
 }
 

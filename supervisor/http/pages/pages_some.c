@@ -29,6 +29,7 @@ static void choose(struct http_visit *v, const json_t *list, bool (*is_wanted)(c
         const char *why;
         if ((is_wanted == NULL || is_wanted(row)) && found++ / UI_SHARDS == p->number &&
             aba_parse(span_str(aba), &p->numbers[p->shards_count], &why) == SG_OK) {
+            p->shards[p->shards_count].clock = ui_clock_in(&p->viewer, ui_text(row, "zone"));
             p->shards[p->shards_count++].routing_number = aba;
         }
     }
@@ -43,6 +44,7 @@ static void choose_one(struct http_visit *v)
     p->shards = arena_alloc(&v->arena, sizeof *p->shards);
     p->numbers = &v->routing_number;
     p->shards_count = 1;
+    p->shards[0].clock = ui_clock_in(&p->viewer, ui_text(p->viewer.ping, "zone"));
     p->shards[0].routing_number = arena_cstr(&v->arena, span_str(aba_text(v->routing_number, text)));
 }
 
@@ -157,7 +159,7 @@ static void show_file(struct http_visit *v)
         return;
     }
     ui_begin(&out, &p->viewer, VIEW_FILES, "File", ui_text(p->questions[0].document, "name"));
-    ui_show_file(&out, p->shards[0].routing_number, p->questions[0].document);
+    ui_show_file(&out, &p->shards[0], p->questions[0].document);
     http_page_give(v, &out);
 }
 

@@ -99,14 +99,13 @@ void http_run_login(struct http_visit *v)
 
     if (!http_is_secret(v, &is_sealed)) {
         give_form(v, 403,
-                  "A token is not taken in clear from other machines, as who listens could use it: revoke "
-                  "this one, and "
-                  "give the node's file the key tls.");
+                  "Tokens from other machines require TLS, because an eavesdropper could reuse them. Revoke "
+                  "this token, and add tls to the node file.");
         return;
     }
     if (!http_target_read_form(span_bytes(&v->x->body), &v->arena, &form, &why) || form.args_count != 1 ||
         !span_is(form.args[0].name, "token") || !token_read(form.args[0].value, &token)) {
-        give_form(v, 401, "This is no token: it begins with sgt_ and has 81 characters.");
+        give_form(v, 401, "This is not a valid token. A token begins with sgt_ and has 81 characters.");
         return;
     }
     (void)token_caller(&token, v->who);

@@ -35,11 +35,16 @@ static void warn(struct bytes *out, const json_t *ping)
 {
     if (!json_is_true(json_object_get(ping, "quorum")) || strcmp(ui_text(ping, "state"), "running") != 0) {
         html_put(out,
-                 "<p class=\"note bad\" role=\"status\">Node %s does not hear a majority, or is not running: "
-                 "what it "
-                 "shows may be old. %s</p>\n",
+                 "<p class=\"note bad\" role=\"status\">Node %s has no quorum or is not running, so this "
+                 "page may be out of date. %s</p>\n",
                  ui_text(ping, "node"), ui_text(ping, "why"));
     }
+}
+
+struct ui_clock ui_clock_in(const struct ui_viewer *v, const char *zone)
+{
+    return (struct ui_clock){.zone = zone[0] == '\0' ? NULL : v->zone(NULL, span_str(zone)),
+                             .now_ms = v->now_ms};
 }
 
 void ui_begin(struct bytes *out, const struct ui_viewer *v, enum ui_view view, const char *title,
@@ -66,13 +71,12 @@ void ui_begin(struct bytes *out, const struct ui_viewer *v, enum ui_view view, c
 void ui_end(struct bytes *out, const struct ui_viewer *v)
 {
     const char *caller = ui_text(v->ping, "caller");
-    html_put(out, "</main>\n<footer><p>As node %s saw it at ", ui_text(v->ping, "node"));
-    ui_time(out, v->now);
-    html_put(
-        out,
-        ". Times are UTC. This page only reads: commands are for <code>shardgate</code> in a shell.</p>");
+    html_put(out, "</main>\n<footer><p>Reported by node %s at ", ui_text(v->ping, "node"));
+    ui_time(out, ui_clock_in(v, ""), v->now);
+    html_put(out,
+             ". This console is read-only. Run the commands with <code>shardgate</code> in a shell.</p>");
     if (caller[0] != '\0') {
-        html_put(out, "<p>You are %s.</p>", caller);
+        html_put(out, "<p>Signed in as %s.</p>", caller);
     }
     if (v->has_session) {
         html_put(out, "<form method=\"post\" action=\"/ui/logout\"><button>Sign out</button></form>");
@@ -87,11 +91,10 @@ void ui_show_login(struct bytes *out, const char *why)
     if (why[0] != '\0') {
         html_put(out, "<p class=\"note bad\" role=\"alert\">%s</p>\n", why);
     }
-    html_put(out, "<form method=\"post\" action=\"/ui/login\"><label for=\"token\">API token</label>"
-                  "<input id=\"token\" name=\"token\" type=\"password\" autocomplete=\"off\" "
-                  "spellcheck=\"false\" required autofocus>"
-                  "<button>Sign in</button></form>\n<p>It needs the role <code>read</code>. An admin makes "
-                  "one:</p><p>");
+    html_put(out, "<form method=\"post\" action=\"/ui/login\"><label for=\"token\">API token</label><input "
+                  "id=\"token\" name=\"token\" type=\"password\" autocomplete=\"off\" spellcheck=\"false\" "
+                  "required autofocus><button>Sign in</button></form>\n<p>The token needs the role "
+                  "<code>read</code>. An admin can create one:</p><p>");
     ui_command(out, "shardgate tokens create user/NAME --expires 30d --out FILE");
     html_put(out, "</p><p>A browser with a client certificate of this cluster needs no "
                   "token.</p></main></body></html>\n");

@@ -5,7 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shard/ach/calendar/deadline.h"
+
 #define COMMAND_SIZE 512
+#define DAY_MS INT64_C(86400000)
 
 static const char *escape_of(char c)
 {
@@ -111,20 +114,55 @@ void ui_count(struct bytes *out, long long n)
 
 void ui_money(struct bytes *out, long long cents)
 {
-    ui_count(out, cents / 100);
-    bytes_printf(out, ".%02lld", (cents < 0 ? -cents : cents) % 100);
+    char text[DOLLARS_TEXT_SIZE];
+    bytes_printf(out, "%s%s", cents < 0 ? "-" : "",
+                 dollars_text((struct cents){cents < 0 ? -cents : cents}, text));
 }
 
-void ui_time(struct bytes *out, const char *time)
+/* Parse "2026-11-23T22:00:00" at the start of a UTC time. Return false if it is not there. */
+static bool parse_time(const char *time, int64_t *unix_ms)
 {
-    char text[] = "2026-11-23 22:00";
-    if (strlen(time) < sizeof text - 1) {
-        html_put(out, "<span class=\"none\">-</span>");
-        return;
+    struct day day;
+    int64_t seconds = 0;
+
+    if (strlen(time) < strlen("2026-11-23T22:00:00") ||
+        day_parse(span_of(time, DAY_TEXT_SIZE - 1), &day) != SG_OK) {
+        return false;
     }
-    memcpy(text, time, sizeof text - 1);
-    text[10] = ' ';
-    html_put(out, "<time datetime=\"%s\">%s</time>", time, text);
+    for (size_t i = 0; i < 3; i++) {
+        const char *digits = time + DAY_TEXT_SIZE + 3 * i;
+        if (strspn(digits, "0123456789") != 2) {
+            return false;
+        }
+        seconds = seconds * 60 + (int64_t)(digits[0] - '0') * 10 + (digits[1] - '0');
+    }
+    *unix_ms = (int64_t)day.n * DAY_MS + seconds * 1000;
+    return true;
+}
+
+void ui_time(struct bytes *out, struct ui_clock clock, const char *time)
+{
+    char text[DEADLINE_TEXT_SIZE];
+    int64_t at_ms;
+
+    if (parse_time(time, &at_ms)) {
+        html_put(out, "<time datetime=\"%s\">%s</time>", time,
+                 local_time_text(clock.zone, at_ms, clock.now_ms, text));
+    } else {
+        html_put(out, "<span class=\"none\">-</span>");
+    }
+}
+
+void ui_deadline(struct bytes *out, struct ui_clock clock, const char *time)
+{
+    char text[DEADLINE_TEXT_SIZE];
+    int64_t at_ms;
+
+    ui_time(out, clock, time);
+    if (parse_time(time, &at_ms)) { /* The distance stays outside <time>, which does not wrap. */
+        size_t time_length = strlen(local_time_text(clock.zone, at_ms, clock.now_ms, text));
+        html_put(out, "%s", deadline_text(clock.zone, at_ms, clock.now_ms, text) + time_length);
+    }
 }
 
 void ui_state(struct bytes *out, const char *state)

@@ -7,6 +7,7 @@
 #include <jansson.h>
 
 #include "proto/base/bytes.h"
+#include "shard/ach/calendar/zone.h"
 
 /* Takes %s, %d, %u, %zu, %lld and %%, without flags and widths. */
 void html_put(struct bytes *out, const char *fmt, ...) PRINTF_LIKE(2, 3);
@@ -19,10 +20,20 @@ void html_put_url(struct bytes *out, const char *value);
 const char *ui_text(const json_t *o, const char *key);
 long long ui_number(const json_t *o, const char *key);
 
-/* "12,400"; "1,608,601.98"; "2026-11-23 22:00" of a time as documents have it, "-" of none. */
+/* "12,400"; "$1,608,601.98". */
 void ui_count(struct bytes *out, long long n);
 void ui_money(struct bytes *out, long long cents);
-void ui_time(struct bytes *out, const char *time);
+
+/* The time zone in which to show times, and the present moment. */
+struct ui_clock {
+    const struct zone *zone; /* NULL: UTC. */
+    int64_t now_ms;
+};
+/* Write a document's UTC time as "4:15 PM ET", after its date if that is not today. Write "-" if it is not a time. */
+void ui_time(struct bytes *out, struct ui_clock clock, const char *time);
+/* Write a time as ui_time() does, followed by the time left or passed: "4:15 PM ET, in 12 minutes". */
+void ui_deadline(struct bytes *out, struct ui_clock clock, const char *time);
+
 /* A word for how something is, in a colour that says so, too. */
 void ui_state(struct bytes *out, const char *state);
 /* To be copied into a shell: what data brings into it are routing numbers, numbers of files, and names of nodes. */

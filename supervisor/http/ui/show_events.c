@@ -6,7 +6,7 @@
 #include "supervisor/http/ui/views.h"
 
 struct told {
-    const char *routing_number;
+    const struct ui_shard *shard;
     const json_t *event;
 };
 
@@ -16,7 +16,7 @@ static int by_time(const void *a, const void *b)
     const struct told *x = a;
     const struct told *y = b;
     int order = strcmp(ui_text(y->event, "time"), ui_text(x->event, "time"));
-    order = order != 0 ? order : strcmp(x->routing_number, y->routing_number);
+    order = order != 0 ? order : strcmp(x->shard->routing_number, y->shard->routing_number);
     long long more = ui_number(y->event, "cursor") - ui_number(x->event, "cursor");
     return order != 0 ? order : (more > 0) - (more < 0);
 }
@@ -25,9 +25,10 @@ static void show_event(struct ui_table *t, const struct told *one)
 {
     ui_row(t);
     ui_cell(t);
-    ui_time(t->out, ui_text(one->event, "time"));
+    ui_time(t->out, one->shard->clock, ui_text(one->event, "time"));
     ui_cell(t);
-    html_put(t->out, "<a href=\"/ui/events/%s\">%s</a>", one->routing_number, one->routing_number);
+    html_put(t->out, "<a href=\"/ui/events/%s\">%s</a>", one->shard->routing_number,
+             one->shard->routing_number);
     ui_cell(t);
     html_put(t->out, "%s", ui_text(one->event, "kind"));
     ui_cell(t);
@@ -38,7 +39,7 @@ static void show_event(struct ui_table *t, const struct told *one)
 
 void ui_show_events(struct bytes *out, const struct ui_shard *shards, size_t count)
 {
-    static const char *const heads[] = {"Time", "Routing number", "What", "Of", "More"};
+    static const char *const heads[] = {"Time", "Routing number", "Kind", "Subject", "Details"};
     struct ui_table t;
     size_t n = 0;
 
@@ -53,7 +54,7 @@ void ui_show_events(struct bytes *out, const struct ui_shard *shards, size_t cou
         json_t *event;
         json_array_foreach(json_object_get(shards[i].events, "events"), k, event)
         {
-            all[n++] = (struct told){shards[i].routing_number, event};
+            all[n++] = (struct told){&shards[i], event};
         }
     }
     qsort(all, n, sizeof *all, by_time);
@@ -63,7 +64,7 @@ void ui_show_events(struct bytes *out, const struct ui_shard *shards, size_t cou
     }
     ui_table_end(&t);
     mem_free(all);
-    html_put(out, "<p>As it happens: ");
+    html_put(out, "<p>Follow new events: ");
     if (count == 1) {
         ui_command(out, "shardgate events %s --follow", shards[0].routing_number);
     } else {

@@ -20,17 +20,17 @@ static void show_file(struct bytes *out, const char *aba, const json_t *file)
         html_put(out, "<blockquote><p>%s</p></blockquote>\n", ui_text(file, "ask_the_bank"));
     }
     html_put(out, "<dl class=\"answers\">");
-    show_answer(out, "The bank has it", ui_text(file, "if_it_has_it"));
-    show_answer(out, "It has nothing: send again", ui_text(file, "if_not_send_again"));
-    show_answer(out, "It has nothing: give up", ui_text(file, "if_not_give_up"));
-    show_answer(out, "Let it go to the bank", ui_text(file, "to_send"));
+    show_answer(out, "The bank has the file", ui_text(file, "if_it_has_it"));
+    show_answer(out, "The bank does not have it: resend it", ui_text(file, "if_not_send_again"));
+    show_answer(out, "The bank does not have it: abandon it", ui_text(file, "if_not_give_up"));
+    show_answer(out, "Release it for upload", ui_text(file, "to_send"));
     html_put(out, "</dl></article>\n");
 }
 
 /* Of people, with an end. */
-static void show_kept(struct bytes *out, const char *aba, const json_t *shard)
+static void show_kept(struct bytes *out, const char *aba, struct ui_clock clock, const json_t *shard)
 {
-    static const char *const heads[] = {"Held", "By", "Why", "Until", "Let go"};
+    static const char *const heads[] = {"Paused", "By", "Reason", "Until", "To release"};
     const json_t *rows = json_object_get(shard, "holds");
     struct ui_table t;
     size_t i;
@@ -39,7 +39,7 @@ static void show_kept(struct bytes *out, const char *aba, const json_t *shard)
     if (json_array_size(rows) == 0) {
         return;
     }
-    ui_table_begin(&t, out, "Kept from the bank on purpose", heads, 5);
+    ui_table_begin(&t, out, "Uploads paused by an operator", heads, 5);
     json_array_foreach(rows, i, row)
     {
         bool is_shard = strcmp(ui_text(row, "what"), "shard") == 0;
@@ -48,14 +48,14 @@ static void show_kept(struct bytes *out, const char *aba, const json_t *shard)
         (void)snprintf(file, sizeof file, "%lld", (long long)ui_number(row, "file"));
         ui_row(&t);
         ui_cell(&t);
-        html_put(out, "%s %s", is_shard ? "everything" : ui_text(row, "what"),
+        html_put(out, "%s %s", is_shard ? "all uploads" : ui_text(row, "what"),
                  is_file ? file : ui_text(row, "window"));
         ui_cell(&t);
         html_put(out, "%s", ui_text(row, "by"));
         ui_cell(&t);
         html_put(out, "%s", ui_text(row, "reason"));
         ui_cell(&t);
-        ui_time(out, ui_text(row, "until"));
+        ui_deadline(out, clock, ui_text(row, "until"));
         ui_cell(&t);
         if (is_file) {
             ui_command(out, "shardgate files release %s --shard %s", file, aba);
@@ -93,11 +93,11 @@ void ui_show_holds(struct bytes *out, const struct ui_shard *shards, size_t coun
         for (size_t k = 0; k < s->holds_count; k++) {
             show_file(out, s->routing_number, s->holds[k]);
         }
-        show_kept(out, s->routing_number, s->shard);
+        show_kept(out, s->routing_number, s->clock, s->shard);
         show_payments(out, s->routing_number, s->shard);
         html_put(out, "</section>\n");
     }
     if (count == 0) {
-        html_put(out, "<p>Nothing waits for a person.</p>\n");
+        html_put(out, "<p>Nothing is on hold.</p>\n");
     }
 }

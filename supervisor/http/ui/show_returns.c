@@ -3,11 +3,11 @@
 
 #include "supervisor/http/ui/views.h"
 
-static void show_item(struct ui_table *t, const char *aba, const json_t *item, const char *last)
+static void show_item(struct ui_table *t, const struct ui_shard *s, const json_t *item, const char *last)
 {
     ui_row(t);
     ui_cell(t);
-    ui_time(t->out, ui_text(item, "time"));
+    ui_time(t->out, s->clock, ui_text(item, "time"));
     ui_cell(t);
     html_put(t->out, "%s", ui_text(item, "transfer"));
     ui_cell(t);
@@ -20,16 +20,16 @@ static void show_item(struct ui_table *t, const char *aba, const json_t *item, c
         ui_advice(t->out, ui_text(item, last));
         html_put(t->out, " ");
     } else if (strcmp(ui_text(item, "state"), "matched") != 0) {
-        html_put(t->out, "An exception (%s): %s ", ui_text(item, "state"), ui_text(item, "why"));
+        html_put(t->out, "Exception (%s): %s ", ui_text(item, "state"), ui_text(item, "why"));
     }
-    ui_command(t->out, "shardgate returns show %s %lld", aba, ui_number(item, "item"));
+    ui_command(t->out, "shardgate returns show %s %lld", s->routing_number, ui_number(item, "item"));
 }
 
 /* last: what its last cell says beside the command; NULL: nothing. */
-static void show_list(struct bytes *out, const char *aba, const char *caption, const json_t *list,
+static void show_list(struct bytes *out, const struct ui_shard *s, const char *caption, const json_t *list,
                       const char *last)
 {
-    static const char *const heads[] = {"Time", "Payment", "The bank says", "Amount", "More"};
+    static const char *const heads[] = {"Time", "Payment", "Code and reason", "Amount", "Details"};
     struct ui_table t;
     size_t i;
     json_t *item;
@@ -39,26 +39,26 @@ static void show_list(struct bytes *out, const char *aba, const char *caption, c
     ui_table_begin(&t, out, caption, heads, 5);
     json_array_foreach(list, i, item)
     {
-        show_item(&t, aba, item, last);
+        show_item(&t, s, item, last);
     }
     ui_table_end(&t);
 }
 
-static void show_inbound(struct bytes *out, const char *aba, const json_t *list)
+static void show_inbound(struct bytes *out, const struct ui_shard *s, const json_t *list)
 {
-    static const char *const heads[] = {"Time", "File", "State", "Items", "More"};
+    static const char *const heads[] = {"Time", "File", "State", "Items", "Details"};
     struct ui_table t;
     size_t i;
     json_t *file;
     if (json_array_size(list) == 0) {
         return;
     }
-    ui_table_begin(&t, out, "Files from the bank", heads, 5);
+    ui_table_begin(&t, out, "Inbound files", heads, 5);
     json_array_foreach(list, i, file)
     {
         ui_row(&t);
         ui_cell(&t);
-        ui_time(out, ui_text(file, "begun_at"));
+        ui_time(out, s->clock, ui_text(file, "begun_at"));
         ui_cell(&t);
         html_put(out, "%s", ui_text(file, "name"));
         ui_cell(&t);
@@ -67,7 +67,7 @@ static void show_inbound(struct bytes *out, const char *aba, const json_t *list)
         ui_count(out, ui_number(file, "items") + ui_number(file, "odd"));
         ui_cell(&t);
         html_put(out, "%s ", ui_text(file, "reason"));
-        ui_command(out, "shardgate inbound show %s %lld", aba, ui_number(file, "id"));
+        ui_command(out, "shardgate inbound show %s %lld", s->routing_number, ui_number(file, "id"));
     }
     ui_table_end(&t);
 }
@@ -84,16 +84,16 @@ void ui_show_returns(struct bytes *out, const struct ui_shard *shards, size_t co
             json_array_size(open) + json_array_size(returns) + json_array_size(changes) == 0) {
             continue;
         }
-        html_put(out, "<section><h2>Came back: <a href=\"/ui/shards/%s\">%s</a></h2>\n", s->routing_number,
-                 s->routing_number);
+        html_put(out, "<section><h2>Returns and NOCs: <a href=\"/ui/shards/%s\">%s</a></h2>\n",
+                 s->routing_number, s->routing_number);
         ui_show_why(out, s);
-        show_list(out, s->routing_number, "A person must decide", open, "advice");
-        show_list(out, s->routing_number, "Payments that came back", returns, NULL);
-        show_list(out, s->routing_number, "To be changed before the next payment", changes, NULL);
-        show_inbound(out, s->routing_number, inbound);
+        show_list(out, s, "Exceptions that need review", open, "advice");
+        show_list(out, s, "Returned payments", returns, NULL);
+        show_list(out, s, "Notifications of change (NOCs)", changes, NULL);
+        show_inbound(out, s, inbound);
         html_put(out, "</section>\n");
     }
-    html_put(out, "<p>How many of each originator's debits come back: ");
+    html_put(out, "<p>Return rates by originator: ");
     ui_command(out, "shardgate returns rates");
     html_put(out, "</p>\n");
 }

@@ -55,7 +55,7 @@ static void show_leaders(struct bytes *out, const json_t *rows, const struct ui_
     json_decref(counts);
 }
 
-static void show_row(struct ui_table *t, const json_t *row)
+static void show_row(struct ui_table *t, const struct ui_viewer *v, const json_t *row)
 {
     struct bytes *out = t->out;
     const char *aba = ui_text(row, "routing_number");
@@ -85,7 +85,7 @@ static void show_row(struct ui_table *t, const json_t *row)
     ui_cell(t);
     ui_money(out, ui_number(row, "pending_credit_cents"));
     ui_cell(t);
-    ui_time(out, ui_text(row, "next_close"));
+    ui_deadline(out, ui_clock_in(v, ui_text(row, "zone")), ui_text(row, "next_close"));
     ui_cell(t);
     ui_command(out, "shardgate shards show %s", aba);
 }
@@ -106,10 +106,11 @@ static void put_path(struct bytes *out, const struct ui_filter *f)
     bytes_append(out, "", 1);
 }
 
-void ui_show_shards(struct bytes *out, const json_t *list, const struct ui_filter *f)
+void ui_show_shards(struct bytes *out, const struct ui_viewer *v, const json_t *list,
+                    const struct ui_filter *f)
 {
-    static const char *const heads[] = {"Routing number", "State",  "Leader",       "Pending",
-                                        "Debit",          "Credit", "Next cut-off", "Look"};
+    static const char *const heads[] = {"Routing number", "State",  "Leader",      "Pending",
+                                        "Debit",          "Credit", "Next cutoff", "Command"};
     const json_t *rows = json_object_get(list, "shards");
     struct bytes path = BYTES_NONE;
     struct ui_table t;
@@ -128,14 +129,14 @@ void ui_show_shards(struct bytes *out, const json_t *list, const struct ui_filte
     json_array_foreach(rows, i, row)
     {
         if (is_wanted(row, f) && found++ / UI_ROWS == f->page) {
-            show_row(&t, row);
+            show_row(&t, v, row);
         }
     }
     ui_table_end(&t);
     html_put(out, "<p>%zu found", found);
     size_t elsewhere = json_array_size(json_object_get(list, "elsewhere"));
     if (elsewhere > 0) {
-        html_put(out, "; %zu others have replicas on other nodes only: ask those, or ", elsewhere);
+        html_put(out, "; %zu more on other nodes only. Open the console of those nodes, or run ", elsewhere);
         ui_command(out, "shardgate shards list");
     }
     html_put(out, "</p>\n");
@@ -148,13 +149,13 @@ void ui_show_shards(struct bytes *out, const json_t *list, const struct ui_filte
 
 static void show_replicas(struct bytes *out, const char *aba, const json_t *shard)
 {
-    static const char *const heads[] = {"Node", "Role", "Lacks", "State", "Lead from there"};
+    static const char *const heads[] = {"Node", "Role", "Lag", "State", "Make leader"};
     struct ui_table t;
     size_t i;
     json_t *row;
 
     html_put(out, "<section><h2>Replicas</h2>\n");
-    ui_table_begin(&t, out, "Who has it, and how many entries of the log each lacks", heads, 5);
+    ui_table_begin(&t, out, "Each replica's role, and its lag in log entries", heads, 5);
     json_array_foreach(json_object_get(shard, "replicas"), i, row)
     {
         bool is_leader = strcmp(ui_text(row, "role"), "leader") == 0;
@@ -167,7 +168,7 @@ static void show_replicas(struct bytes *out, const char *aba, const json_t *shar
         if (json_is_integer(json_object_get(row, "lag"))) {
             ui_count(out, ui_number(row, "lag"));
         } else {
-            html_put(out, "not known");
+            html_put(out, "unknown");
         }
         ui_cell(&t);
         ui_state(out, ui_text(row, "state"));
@@ -180,15 +181,15 @@ static void show_replicas(struct bytes *out, const char *aba, const json_t *shar
     html_put(out, "</section>\n");
 }
 
-static void show_windows(struct bytes *out, const char *aba, const json_t *windows)
+static void show_windows(struct bytes *out, const char *aba, struct ui_clock clock, const json_t *windows)
 {
-    static const char *const heads[] = {"Window", "Cut off", "State",         "Payments",
-                                        "Debit",  "Credit",  "At the bank by"};
+    static const char *const heads[] = {"Window", "Closed", "State",          "Payments",
+                                        "Debit",  "Credit", "Upload deadline"};
     struct ui_table t;
     size_t i;
     json_t *row;
 
-    html_put(out, "<section><h2>Cut-offs so far</h2>\n");
+    html_put(out, "<section><h2>Past cutoffs</h2>\n");
     ui_table_begin(&t, out, "Newest first", heads, 7);
     json_array_foreach(json_object_get(windows, "windows"), i, row)
     {
@@ -196,7 +197,7 @@ static void show_windows(struct bytes *out, const char *aba, const json_t *windo
         ui_cell(&t);
         html_put(out, "%s %s", ui_text(row, "day"), ui_text(row, "name"));
         ui_cell(&t);
-        ui_time(out, ui_text(row, "closed_at"));
+        ui_time(out, clock, ui_text(row, "closed_at"));
         ui_cell(&t);
         ui_state(out, ui_text(row, "state"));
         ui_cell(&t);
@@ -206,21 +207,21 @@ static void show_windows(struct bytes *out, const char *aba, const json_t *windo
         ui_cell(&t);
         ui_money(out, ui_number(row, "credit_cents"));
         ui_cell(&t);
-        ui_time(out, ui_text(row, "upload_by"));
+        ui_time(out, clock, ui_text(row, "upload_by"));
     }
     ui_table_end(&t);
-    html_put(out, "<p>All of them: ");
+    html_put(out, "<p>List all windows: ");
     ui_command(out, "shardgate windows list %s", aba);
     html_put(out, "</p></section>\n");
 }
 
-static void show_next(struct bytes *out, const char *aba, const json_t *shard)
+static void show_next(struct bytes *out, const char *aba, struct ui_clock clock, const json_t *shard)
 {
     const json_t *next = json_object_get(shard, "next_window");
     const json_t *pending = json_object_get(shard, "pending");
-    html_put(out, "<dl class=\"figures\"><div><dt>Leader<dd>%s</div><div><dt>Next cut-off<dd>%s ",
+    html_put(out, "<dl class=\"figures\"><div><dt>Leader<dd>%s</div><div><dt>Next cutoff<dd>%s ",
              leader_of(shard), ui_text(next, "name"));
-    ui_time(out, ui_text(next, "closes_at"));
+    ui_deadline(out, clock, ui_text(next, "closes_at"));
     html_put(out, "</div><div><dt>Pending<dd>");
     ui_count(out, ui_number(pending, "entries"));
     html_put(out, "</div><div><dt>Debit<dd>");
@@ -229,7 +230,7 @@ static void show_next(struct bytes *out, const char *aba, const json_t *shard)
     ui_money(out, ui_number(pending, "credit_cents"));
     html_put(out, "</div><div><dt>Endpoint<dd>%s</div></dl>\n<p>Cut off now: ", ui_text(shard, "endpoint"));
     ui_command(out, "shardgate windows close %s", aba);
-    html_put(out, " Keep all from the bank for a while: ");
+    html_put(out, " Pause uploads: ");
     ui_command(out, "shardgate shards hold %s --reason \"WHY\"", aba);
     html_put(out, "</p>\n");
 }
@@ -239,16 +240,16 @@ void ui_show_shard(struct bytes *out, const struct ui_shard *shards, size_t coun
     for (const struct ui_shard *s = shards; s < shards + count; s++) {
         ui_show_why(out, s);
         if (s->shard != NULL) {
-            show_next(out, s->routing_number, s->shard);
+            show_next(out, s->routing_number, s->clock, s->shard);
             show_replicas(out, s->routing_number, s->shard);
         }
         if (s->files != NULL) {
             ui_show_files(out, s, 1);
         }
         if (s->windows != NULL) {
-            show_windows(out, s->routing_number, s->windows);
+            show_windows(out, s->routing_number, s->clock, s->windows);
         }
-        html_put(out, "<p><a href=\"/ui/events/%s\">What happened to %s</a></p>\n", s->routing_number,
+        html_put(out, "<p><a href=\"/ui/events/%s\">Events of %s</a></p>\n", s->routing_number,
                  s->routing_number);
     }
 }

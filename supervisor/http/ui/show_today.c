@@ -14,6 +14,7 @@ struct cutoff {
     const char *time;
     bool is_past;
     const char *routing_number; /* The first of them. */
+    const char *zone;           /* Its time zone. */
     size_t shards_count;
     long long entries, debit, credit;
     size_t unsealed_count; /* Of past ones: not all in files yet. */
@@ -42,6 +43,7 @@ static size_t gather(const json_t *rows, const char *since, struct cutoff *out)
             out[count++] = (struct cutoff){.time = closed,
                                            .is_past = true,
                                            .routing_number = ui_text(row, "routing_number"),
+                                           .zone = ui_text(row, "zone"),
                                            .shards_count = 1,
                                            .entries = ui_number(last, "entries"),
                                            .unsealed_count = strcmp(ui_text(last, "state"), "closed") == 0};
@@ -49,6 +51,7 @@ static size_t gather(const json_t *rows, const char *since, struct cutoff *out)
         if (next[0] != '\0') {
             out[count++] = (struct cutoff){.time = next,
                                            .routing_number = ui_text(row, "routing_number"),
+                                           .zone = ui_text(row, "zone"),
                                            .shards_count = 1,
                                            .entries = ui_number(row, "pending_entries"),
                                            .debit = ui_number(row, "pending_debit_cents"),
@@ -87,16 +90,17 @@ static void show_whose(struct bytes *out, const struct cutoff *c)
     }
 }
 
-static void show_cutoff(struct bytes *out, const struct cutoff *c)
+static void show_cutoff(struct bytes *out, const struct ui_viewer *v, const struct cutoff *c)
 {
     html_put(out, c->is_past ? "<li class=\"past\">" : "<li>");
-    ui_time(out, c->time);
+    (c->is_past ? ui_time : ui_deadline)(out, ui_clock_in(v, c->zone), c->time);
     html_put(out, " <span>");
     show_whose(out, c);
-    html_put(out, c->is_past ? " cut off with " : ": ");
+    html_put(out, c->is_past ? " closed with " : ": ");
     ui_count(out, c->entries);
-    html_put(out, c->is_past ? " payments" : " payments pending, debit ");
+    html_put(out, c->entries == 1 ? " payment" : " payments");
     if (!c->is_past) {
+        html_put(out, " pending, debit ");
         ui_money(out, c->debit);
         html_put(out, ", credit ");
         ui_money(out, c->credit);
@@ -119,15 +123,15 @@ static void show_timeline(struct bytes *out, const struct ui_viewer *v, const js
     size_t count = gather(rows, v->since, all);
     bool is_now_shown = false;
 
-    html_put(out, "<section><h2>Cut-offs</h2>\n<ol class=\"day\">");
+    html_put(out, "<section><h2>Cutoffs</h2>\n<ol class=\"day\">");
     for (size_t i = 0; i < count && i < CUTOFFS_SHOWN; i++) {
         if (!is_now_shown && !all[i].is_past && strncmp(all[i].time, v->now, MINUTE) >= 0) {
             is_now_shown = true;
             html_put(out, "<li class=\"now\">");
-            ui_time(out, v->now);
+            ui_time(out, ui_clock_in(v, all[i].zone), v->now);
             html_put(out, " <span>now</span>\n");
         }
-        show_cutoff(out, &all[i]);
+        show_cutoff(out, v, &all[i]);
     }
     html_put(out, "</ol>\n");
     if (count > CUTOFFS_SHOWN) {
@@ -135,15 +139,15 @@ static void show_timeline(struct bytes *out, const struct ui_viewer *v, const js
         ui_command(out, "shardgate windows next");
         html_put(out, "</p>\n");
     } else if (count == 0) {
-        html_put(out, "<p>No routing number has a cut-off ahead.</p>\n");
+        html_put(out, "<p>No cutoffs are scheduled.</p>\n");
     }
     html_put(out, "</section>\n");
     mem_free(all);
 }
 
-static void show_late(struct bytes *out, const json_t *rows)
+static void show_late(struct bytes *out, const struct ui_viewer *v, const json_t *rows)
 {
-    static const char *const heads[] = {"Routing number", "At the bank by", "Pending", "Look"};
+    static const char *const heads[] = {"Routing number", "Upload deadline", "Pending", "Command"};
     struct ui_table t;
     size_t late = 0;
     size_t i;
@@ -156,14 +160,14 @@ static void show_late(struct bytes *out, const json_t *rows)
         }
         if (late == 1) {
             html_put(out, "<section id=\"late\"><h2>Late</h2>\n");
-            ui_table_begin(&t, out, "Files that should be at the bank by now", heads, 4);
+            ui_table_begin(&t, out, "Files that missed their upload deadline", heads, 4);
         }
         const char *aba = ui_text(row, "routing_number");
         ui_row(&t);
         ui_cell(&t);
         html_put(out, "<a href=\"/ui/shards/%s\">%s</a>", aba, aba);
         ui_cell(&t);
-        ui_time(out, ui_text(row, "late_since"));
+        ui_deadline(out, ui_clock_in(v, ui_text(row, "zone")), ui_text(row, "late_since"));
         html_put(out, " ");
         ui_state(out, "late");
         ui_cell(&t);
@@ -180,7 +184,7 @@ static void show_late(struct bytes *out, const json_t *rows)
 
 static void show_attention(struct bytes *out, const json_t *status)
 {
-    static const char *const heads[] = {"What", "Of", "Signs", "Why, and what to do"};
+    static const char *const heads[] = {"Kind", "Subject", "Count", "Cause and remedy"};
     const json_t *rows = json_object_get(status, "attention");
     struct ui_table t;
     size_t i;
@@ -189,8 +193,8 @@ static void show_attention(struct bytes *out, const json_t *status)
     if (json_array_size(rows) == 0) {
         return;
     }
-    html_put(out, "<section><h2>Needs a person</h2>\n");
-    ui_table_begin(&t, out, "As this node sees it; shardgate status asks all of them", heads, 4);
+    html_put(out, "<section><h2>Needs attention</h2>\n");
+    ui_table_begin(&t, out, "As seen from this node. Run shardgate status to check all nodes", heads, 4);
     json_array_foreach(rows, i, row)
     {
         ui_row(&t);
@@ -240,10 +244,10 @@ void ui_show_today(struct bytes *out, const struct ui_viewer *v, const json_t *l
     show_figure(out, "Routing numbers", "/ui/shards", (long long)json_array_size(rows), false);
     show_figure(out, "Payments pending", "/ui/shards", pending, false);
     show_figure(out, "Without a leader", "/ui/shards?node=none", leaderless, leaderless > 0);
-    show_figure(out, "With files late", "/ui/#late", late, late > 0);
+    show_figure(out, "With late files", "/ui/#late", late, late > 0);
     show_figure(out, "With holds", "/ui/holds", holds, holds > 0);
     html_put(out, "</dl>\n");
-    show_late(out, rows);
+    show_late(out, v, rows);
     show_timeline(out, v, rows);
     show_attention(out, status);
 }

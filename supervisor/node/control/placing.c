@@ -375,44 +375,47 @@ static void tell_step(const struct node *n, const struct message_placing *p, cha
     const char *name = f == NULL ? "a node" : f->name;
     switch ((enum group_step)p->step) {
     case GROUP_IS_ADDED:
-        (void)snprintf(text, size, "%s is added to the group", name);
+        (void)snprintf(text, size, "adding %s to the Raft group", name);
         return;
     case GROUP_BEGINS:
-        (void)snprintf(text, size, "%s has not begun its replica yet: is it up?", name);
+        (void)snprintf(text, size, "waiting for %s to start its replica. Check that the node is up", name);
         return;
     case GROUP_CATCHES_UP:
         if (p->left_bytes > 0) {
-            (void)snprintf(text, size, "%s gets the rows: it lacks %llu KiB", name,
+            (void)snprintf(text, size, "copying a snapshot to %s: %llu KiB left", name,
                            (unsigned long long)(p->left_bytes + 1023) / 1024);
         } else if (p->left > 0) {
-            (void)snprintf(text, size, "%s gets the rows, and entries: it lacks %llu", name,
+            (void)snprintf(text, size, "%s is catching up. Log entries left: %llu", name,
                            (unsigned long long)p->left);
         } else {
-            (void)snprintf(text, size, "%s lacks no entry, and votes once it has written the rows", name);
+            (void)snprintf(text, size, "%s has the whole log, and will vote once it has written the snapshot",
+                           name);
         }
         return;
     case GROUP_HANDS_OVER:
-        (void)snprintf(text, size, "%s hands leadership over", name);
+        (void)snprintf(text, size, "%s is transferring leadership", name);
         return;
     case GROUP_KEEPS:
-        (void)snprintf(text, size, "%s stays until a majority of the others answers", name);
+        (void)snprintf(text, size, "%s stays in the Raft group until a quorum of the other replicas responds",
+                       name);
         return;
     case GROUP_REMOVES:
-        (void)snprintf(text, size, "%s leaves the group", name);
+        (void)snprintf(text, size, "removing %s from the Raft group", name);
         return;
     case GROUP_DEMOTES:
-        (void)snprintf(text, size, "%s votes no more in the group", name);
+        (void)snprintf(text, size, "making %s a non-voting replica", name);
         return;
     case GROUP_IS_PLACED:
-        (void)snprintf(text, size, "the replicas are where they should be");
+        (void)snprintf(text, size, "all replicas are in place");
         return;
     case GROUP_WAITS:
     case GROUP_STEPS:
         break;
     }
     (void)snprintf(text, size,
-                   f == NULL ? "the group is between two steps"
-                             : "%s waits for a moment to go on (a cut-off or an upload may be near)",
+                   f == NULL
+                       ? "waiting for the next step"
+                       : "%s is waiting for a safe moment to continue (a cutoff or an upload may be near)",
                    name);
 }
 
@@ -432,23 +435,23 @@ static void look_at_node(const struct node *n, const struct operation_settings *
     if (o->kind == OPERATION_LEAVE && held > 0) {
         out->unit = ESTIMATE_REPLICAS;
         out->units_left = held;
-        (void)snprintf(out->text, sizeof out->text, "%zu replicas are on %s still, and go to other nodes",
-                       held, name);
+        (void)snprintf(out->text, sizeof out->text, "moving replicas from %s to other nodes: %zu left", name,
+                       held);
     } else if (o->kind == OPERATION_LEAVE) {
-        (void)snprintf(out->text, sizeof out->text, "%zu of %zu groups that every node has go on without %s",
+        (void)snprintf(out->text, sizeof out->text, "%zu of %zu cluster-wide Raft groups have removed %s",
                        out->done, out->total, name);
     } else if (is_gone && out->done == out->total) {
-        (void)snprintf(
-            out->text, sizeof out->text,
-            node->stage == NODE_JOINS
-                ? "nothing answers for %s yet: start it with an empty data directory and 'join: yes'"
-                : "no group counts on the old data directory of %s any more: start it with an empty one",
-            name);
+        (void)snprintf(out->text, sizeof out->text,
+                       node->stage == NODE_JOINS
+                           ? "waiting for %s. Start it with an empty data directory and 'join: yes'"
+                           : "the old data directory of %s has been removed from all Raft groups. Start the "
+                             "node with an empty one",
+                       name);
     } else {
-        (void)snprintf(out->text, sizeof out->text, "%zu of %zu groups %s", out->done, out->total,
-                       !is_gone                    ? "have it as a replica"
-                       : node->stage == NODE_JOINS ? "are ready to take it in"
-                                                   : "go on without its old data directory");
+        (void)snprintf(out->text, sizeof out->text, "%zu of %zu Raft groups %s", out->done, out->total,
+                       !is_gone                    ? "have a replica on the node"
+                       : node->stage == NODE_JOINS ? "are ready to add the node"
+                                                   : "have removed the node's old data directory");
     }
 }
 
@@ -462,17 +465,20 @@ void placing_look(const struct node *n, const struct operation_settings *o, stru
         return;
     }
     if (o->kind == OPERATION_RESTORE) {
-        (void)snprintf(out->text, sizeof out->text, "%s",
-                       o->begun_ms == 0 ? "it is approved, and begins when its command is said again"
-                       : !restore_has_leader(n, o)
-                           ? "a majority of its nodes needs the backup, which its command brings"
-                           : "a majority of the nodes that held it before has not heard of it: are they up?");
+        (void)snprintf(
+            out->text, sizeof out->text, "%s",
+            o->begun_ms == 0
+                ? "the restore is approved. Run the same 'shardgate backup restore' command again to start it"
+            : !restore_has_leader(n, o)
+                ? "waiting for 'shardgate backup restore' to send the backup to a quorum of the shard's nodes"
+                : "waiting for a quorum of the shard's previous nodes to learn of the restore. Check that "
+                  "they are up");
         return;
     }
     if (!operation_is_of_node(o->kind)) {
         const struct placing_note *note = note_of(n, o->routing_number.n);
         if (note == NULL) {
-            (void)snprintf(out->text, sizeof out->text, "nothing has been heard of the shard's leader yet");
+            (void)snprintf(out->text, sizeof out->text, "waiting for a report from the shard's leader");
         } else {
             tell_step(n, &note->is, out->text, sizeof out->text);
             out->unit = out->left_bytes > 0 ? ESTIMATE_BYTES

@@ -147,7 +147,7 @@ static void settle_done(struct writer_job *job, enum sg_err err)
 {
     struct relocation *r = relocation_of_job(job);
     if (err != SG_OK) {
-        give_up(r, err, "where it is could not be noted");
+        give_up(r, err, "the new lane could not be recorded");
         return;
     }
     FAULT_POINT("lane.moved");
@@ -206,12 +206,14 @@ static void copy_done(struct writer_job *job, enum sg_err err)
 {
     struct relocation *r = relocation_of_job(job);
     if (err != SG_OK) {
-        give_up(r, err,
-                "a record of its replica is damaged: 'shardgate status' says when it has got good ones");
+        give_up(
+            r, err,
+            "the replica has a damaged record. Try again when 'shardgate status' shows that it is repaired");
     } else if (r->to->leaving) {
-        give_up(r, SG_STOPPED, "the node leaves");
+        give_up(r, SG_STOPPED, "the node is shutting down");
     } else if (r->to->kv->ops->free_bytes(r->to->kv->impl) < ROOM_MIN_BYTES) {
-        give_up(r, SG_BUSY, "a copy of it has no room there: 'shardgate nodes show' says what is free");
+        give_up(r, SG_BUSY,
+                "the target lane does not have enough disk space. Check with 'shardgate nodes show'");
     } else if (r->copying.is_over || FAULT_BUG("lane-half-copied")) {
         FAULT_POINT("lane.copied");
         go_on(r, &r->node->lanes[0], settle_run);
@@ -260,7 +262,7 @@ static void vacate_run(struct task *t)
     if (lane_slot_is_vacant(r->from, r->group)) {
         go_on(r, &r->node->lanes[0], settle_run);
     } else {
-        end(r, SG_BUSY, "its replica has not left yet");
+        end(r, SG_BUSY, "the replica has not stopped yet");
     }
 }
 
@@ -270,7 +272,7 @@ static void room_run(struct task *t)
     struct relocation *r = relocation_of(t);
     const struct lane_slot *s = lane_slot(r->to, r->group);
     if (r->to->leaving) {
-        end(r, SG_STOPPED, "the node leaves");
+        end(r, SG_STOPPED, "the node is shutting down");
     } else if (s != NULL && s->stage != SLOT_IS_AWAY) {
         look_again(r, r->to);
     } else {

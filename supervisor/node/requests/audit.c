@@ -219,11 +219,10 @@ static bool is_stuck(const struct node *n)
 static void refuse_unrecorded(struct call *c)
 {
     const struct audit *a = &c->node->audit;
-    call_fail(
-        c, SG_UNAVAILABLE,
-        "the audit trail could not be written (%s), and audit_required says that nothing is done without "
-        "it: see 'shardgate status'",
-        a->trouble[0] != '\0' ? a->trouble : "no answer in time");
+    call_fail(c, SG_UNAVAILABLE,
+              "cannot write to the audit trail (%s), and audit_required blocks the request until it is "
+              "recorded. See 'shardgate status'",
+              a->trouble[0] != '\0' ? a->trouble : "timed out");
 }
 
 /* Record the outcome of a call whose act was recorded. */
@@ -451,7 +450,7 @@ void audit_abandon(struct node *n)
 {
     struct call *c;
     while ((c = take_late(&n->audit, UINT64_MAX)) != NULL) {
-        call_fail(c, SG_STOPPED, "node %s is going down: ask another one", n->self->name);
+        call_fail(c, SG_STOPPED, "node %s is shutting down. Try another node", n->self->name);
     }
 }
 
@@ -463,20 +462,21 @@ void audit_trouble(const struct node *n, bool quorum, char *text, size_t text_si
         return;
     }
     if (a->has_failed) {
-        (void)snprintf(text, text_size, "its replica of the audit trail has stopped, all else goes on: %s",
-                       a->why);
+        (void)snprintf(
+            text, text_size,
+            "the node's replica of the audit trail has stopped, but everything else is running: %s", a->why);
     } else if (is_stuck(n)) {
         (void)snprintf(
-            text, text_size, "%zu records of who did what are not written yet (%s); payments go on%s",
-            a->count, a->trouble[0] != '\0' ? a->trouble : "no answer",
-            n->model->cluster.audit == AUDIT_REQUIRED ? ", what people change does not: audit_required" : "");
+            text, text_size, "the audit trail has a write backlog of %zu (%s). Payments are not affected%s",
+            a->count, a->trouble[0] != '\0' ? a->trouble : "no response",
+            n->model->cluster.audit == AUDIT_REQUIRED ? ", but audit_required blocks operator changes" : "");
     } else if (a->leader == 0 && quorum) {
-        (void)snprintf(text, text_size, "the audit trail has no leader: 'shardgate nodes list'");
+        (void)snprintf(text, text_size,
+                       "the audit trail has no leader. Check the nodes with 'shardgate nodes list'");
     }
     for (size_t i = 0; i < EXPORTERS && text[0] == '\0'; i++) {
         if (a->not_exported[i][0] != '\0') {
-            (void)snprintf(text, text_size,
-                           "the audit trail is not exported, it is tried again and again: %s",
+            (void)snprintf(text, text_size, "cannot export the audit trail, and will keep retrying: %s",
                            a->not_exported[i]);
         }
     }

@@ -89,6 +89,17 @@ void call_trace(struct call *c)
     memcpy(here + TRACEPARENT_SPAN_AT, id, sizeof id - 1);
 }
 
+/* Return the status of a request's span. A reply that rejects a payment counts as an error. */
+static enum sg_err span_status(const struct reply *r)
+{
+    for (size_t i = 0; r->err == SG_OK && i < r->results_count; i++) {
+        if (r->results[i].outcome == OUTCOME_REJECTED) {
+            return r->results[i].code == REJECT_ID_USED ? SG_CONFLICT : SG_INVALID;
+        }
+    }
+    return r->err;
+}
+
 static void tell_trace(const struct call *c)
 {
     struct arena a = ARENA_INIT;
@@ -106,7 +117,7 @@ static void tell_trace(const struct call *c)
                             .begun_ms = c->begun_ms,
                             .ended_ms = loop_wall_ms(c->node->lanes[0].loop),
                             .routing_number = c->request.routing_number,
-                            .err = r.err};
+                            .err = span_status(&r)};
     memcpy(s.trace, c->trace, TRACE_SIZE);
     c->node->options.tracer->step(c->node->options.tracer->impl, &s);
     arena_release(&a);
@@ -142,8 +153,7 @@ static void call_end_within_limits(struct call *c)
 {
     if (c->encoded_reply.n > REPLY_SIZE_MAX_BYTES) {
         struct reply big = {.err = SG_TOOBIG,
-                            .text =
-                                span_str("the answer is larger than one reply may be: ask for fewer rows")};
+                            .text = span_str("the response is too large. Request fewer rows with --limit")};
         bytes_clear(&c->encoded_reply);
         reply_encode(&big, &c->encoded_reply);
     }

@@ -82,6 +82,7 @@ struct call {
         struct bytes text;              /* metrics: as far as it is written. */
         const char *operation;          /* That the plan begins or ends; NULL: none. In arena. */
         const char *waits_as;           /* The proposal that the plan became; NULL: none. In arena. */
+        enum request_kind proposed;     /* Of the proposal that is being decided. */
     } exec;
 };
 

@@ -39,9 +39,7 @@ static void know(const struct node *n, const char *who, struct known_caller *out
         const struct token_settings *t = find_token(all, &shown);
         int64_t today = loop_wall_ms(n->lanes[0].loop) / DAY_MS;
         (void)snprintf(out->name, sizeof out->name, "token %s", shown.id);
-        out->token = t == NULL           ? "is not known here, or was revoked"
-                     : today > t->last.n ? "has expired"
-                                         : NULL;
+        out->token = t == NULL ? "is unknown or was revoked" : today > t->last.n ? "has expired" : NULL;
         if (out->token != NULL) {
             return;
         }
@@ -114,8 +112,9 @@ bool rights_have(struct call *c, enum verb_right right)
     }
     note(c, verb_right_name(right));
     call_fail(c, SG_REFUSED,
-              "%s may not do this: it needs the role %s, which an admin gives by 'shardgate apply'",
-              c->name[0] != '\0' ? c->name : "who shows no certificate", verb_right_name(right));
+              "%s is not authorized: the request needs the role %s. An admin can grant it with 'shardgate "
+              "apply -f FILE'",
+              c->name[0] != '\0' ? c->name : "a caller without a certificate", verb_right_name(right));
     return false;
 }
 
@@ -166,7 +165,7 @@ static void recognise(struct call *c, struct known_caller *k)
 void rights_refuse_scope(struct call *c, const char *why)
 {
     note(c, "another routing number");
-    call_fail(c, SG_REFUSED, "%s may ask about some routing numbers only, and %s", c->name, why);
+    call_fail(c, SG_REFUSED, "%s is authorized for specific routing numbers only, and %s", c->name, why);
 }
 
 /* Check the request of a user who is limited to routing numbers. Return false if c has been answered. */
@@ -179,15 +178,19 @@ static bool is_in_scope(struct call *c, const struct known_caller *k)
     bool is_filtered = facts->where == VERB_NODE || facts->where == VERB_ITSELF ||
                        c->node->model->level.level >= LEVEL_CALLERS;
     const char *why = NULL;
+    char aba[ABA_TEXT_SIZE];
+    char outside[ABA_TEXT_SIZE + 32];
 
     if (scope == SCOPE_CLUSTER) {
-        why = "this is about the whole cluster";
+        why = "this request is about the whole cluster";
     } else if (is_named && !has_routing_number(k->user, c->request.routing_number)) {
-        why = "this is none of them";
+        (void)snprintf(outside, sizeof outside, "%s is not one of them",
+                       aba_text(c->request.routing_number, aba));
+        why = outside;
     } else if (!is_named && scope == SCOPE_SHARD) {
-        why = "the request names none";
+        why = "this request does not name one";
     } else if (scope == SCOPE_LIST && !is_filtered && (!is_named || facts->where == VERB_AUDIT)) {
-        why = "this list is filtered only after 'shardgate upgrade finalize'";
+        why = "this list cannot be filtered until 'shardgate upgrade finalize' has run";
     }
     if (why != NULL) {
         rights_refuse_scope(c, why);
@@ -202,7 +205,8 @@ static bool judge(struct call *c, const struct known_caller *k)
     if (c->request.kind != REQUEST_PING) {
         if (k->token != NULL) {
             note(c, "token");
-            call_fail(c, SG_REFUSED, "%s %s: 'shardgate tokens create' makes another", k->name, k->token);
+            call_fail(c, SG_REFUSED, "%s %s. Create a new one with 'shardgate tokens create KIND/NAME'",
+                      k->name, k->token);
             return false;
         }
         if ((!reads_own_payment(c) && !rights_have(c, needed)) ||
@@ -224,7 +228,7 @@ bool rights_allow(struct call *c)
     struct known_caller k;
 
     if (c->hops == 0 && c->node->catalog_failed && c->who[0] != '\0' && !is_local(c)) {
-        call_fail(c, SG_UNAVAILABLE, "node %s can't read who may do what: ask another node",
+        call_fail(c, SG_UNAVAILABLE, "node %s cannot read the users and their roles. Try another node",
                   c->node->self->name);
         return false;
     }
@@ -258,13 +262,14 @@ void rights_take(struct call *c, const struct message_forward *f)
 
 enum sg_err node_login(const struct node *n, const char *who, char *why, size_t why_size)
 {
-    struct known_caller k = {.token = "is not known here yet"};
+    struct known_caller k = {.token = "is not known to this node yet"};
     if (n->model == NULL || n->model->version == 0) {
-        (void)snprintf(why, why_size, "node %s does not know the users yet: ask another node", n->self->name);
+        (void)snprintf(why, why_size, "node %s has not loaded the users yet. Try another node",
+                       n->self->name);
         return SG_UNAVAILABLE;
     }
     know(n, who, &k);
-    (void)snprintf(why, why_size, "%s %s: 'shardgate tokens create' makes another", k.name,
+    (void)snprintf(why, why_size, "%s %s. Create a new one with 'shardgate tokens create KIND/NAME'", k.name,
                    k.token == NULL ? "" : k.token);
     return k.token == NULL ? SG_OK : SG_REFUSED;
 }

@@ -25,7 +25,7 @@ static uint64_t leader_of(const struct call *c);
 
 static void call_stopped(struct call *c)
 {
-    call_fail(c, c->started ? SG_UNKNOWN : SG_STOPPED, "node %s is going down: ask another one",
+    call_fail(c, c->started ? SG_UNKNOWN : SG_STOPPED, "node %s is shutting down. Try another node",
               c->node->self->name);
 }
 
@@ -64,7 +64,8 @@ void call_retry(struct call *c, enum sg_err err, const char *text)
     c->last_err = err;
     (void)snprintf(c->last_text, sizeof c->last_text, "%s", text);
     if (err == SG_UNKNOWN && !call_is_repeatable(c)) {
-        call_fail(c, SG_UNKNOWN, "%s: it may or may not have happened; look before you repeat it", text);
+        call_fail(c, SG_UNKNOWN,
+                  "%s, so the outcome is unknown. Check whether the change was made before you retry", text);
         return;
     }
     c->started = c->started || err == SG_UNKNOWN;
@@ -79,17 +80,19 @@ static void call_expire(struct call *c)
                                                            : aba_text(c->request.routing_number, aba);
 
     if (c->started) {
-        call_fail(c, SG_UNKNOWN, "%s: no answer in time from %s: it may or may not have happened%s",
-                  call_name(c), whose,
-                  c->verb->facts.repeat == VERB_FOLDS ? "; submit again with the same ids, they fold" : "");
+        call_fail(c, SG_UNKNOWN, "%s: timed out waiting for %s, so the outcome is unknown%s", call_name(c),
+                  whose,
+                  c->verb->facts.repeat == VERB_FOLDS
+                      ? ". Submit again with the same IDs; no payment is accepted twice"
+                      : "");
         return;
     }
     if (c->last_err == SG_BUSY) {
         call_fail(c, SG_BUSY, "%s: %s", call_name(c), c->last_text);
         return;
     }
-    call_fail(c, SG_UNAVAILABLE, "%s: %s has no leader that could be reached in time (%s)", call_name(c),
-              whose, c->last_text[0] != '\0' ? c->last_text : "no election has succeeded");
+    call_fail(c, SG_UNAVAILABLE, "%s: cannot reach a leader of %s in time (%s)", call_name(c), whose,
+              c->last_text[0] != '\0' ? c->last_text : "no election has succeeded");
 }
 
 /* --- To another node ------------------------------------------------------------------ */
@@ -110,10 +113,10 @@ static void forward(struct call *c, uint64_t to)
         c->last_err = SG_NOTLEADER;
         if (c->started) {
             call_fail(c, SG_UNKNOWN,
-                      "the leader moved while the request was looking for it, and an earlier try "
-                      "got no answer: it may or may not have happened");
+                      "the leader changed while the request was being forwarded, and an earlier attempt got "
+                      "no response, so the outcome is unknown");
         } else {
-            call_fail(c, SG_NOTLEADER, "the leader moved while the request was looking for it");
+            call_fail(c, SG_NOTLEADER, "the leader changed while the request was being forwarded");
         }
         return;
     }
@@ -158,7 +161,7 @@ static bool reply_is_diverted(struct call *c, struct span encoded)
     }
     err = reply_decode(encoded, &a, &r);
     if (err != SG_OK) {
-        call_retry(c, SG_UNKNOWN, "the leader's answer could not be read");
+        call_retry(c, SG_UNKNOWN, "the leader's response could not be read");
     } else if (r.err == SG_NOTLEADER || r.err == SG_UNAVAILABLE || r.err == SG_STOPPED ||
                (c->started &&
                 (r.err == SG_BUSY || (r.err == SG_REFUSED && c->verb->facts.repeat == VERB_FOLDS)))) {
@@ -191,7 +194,7 @@ void route_peer_down(struct route *r, uint64_t peer)
             continue;
         }
         *p = c->next;
-        call_retry(c, SG_UNKNOWN, "the connection to the leader broke");
+        call_retry(c, SG_UNKNOWN, "the connection to the leader was lost");
     }
 }
 
@@ -226,7 +229,7 @@ static void call_try_shard(struct call *c)
     bool leader_only = verb_where(&c->verb->facts, &c->request) == VERB_LEADER;
 
     if (s == NULL || s->stage != SLOT_HERE) {
-        call_elsewhere(c, "this node holds no replica of it");
+        call_elsewhere(c, "this node has no replica of the shard");
     } else if (s->why[0] != '\0') {
         call_elsewhere(c, s->why); /* Not open or stopped: damaged here, not everywhere. */
     } else if (s->shard != NULL && (!leader_only || s->led_since_ms != 0)) {
@@ -289,7 +292,7 @@ static void catalog_confirmed(struct group_read *r, enum sg_err err)
     if (err == SG_OK && c->node->catalog_ready && loop_now_ms(c->lane->loop) < c->deadline_ms) {
         c->verb->run(c, NULL);
     } else {
-        call_retry(c, SG_NOTLEADER, "no majority of nodes answered the catalog's leader in time");
+        call_retry(c, SG_NOTLEADER, "the catalog's leader could not reach a quorum of nodes in time");
     }
 }
 
@@ -306,7 +309,7 @@ static void call_run_catalog(struct call *c)
     c->exec.read = (struct group_read){.done = catalog_confirmed};
     enum sg_err err = group_read(c->node->catalog, &c->exec.read);
     if (err != SG_OK) {
-        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the catalog's leader is busy or moved");
+        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the catalog's leader is busy or has changed");
     }
 }
 
@@ -320,10 +323,10 @@ static void call_try_shared(struct call *c)
     } else if (g.is_ready) {
         c->verb->run(c, NULL);
     } else if (guide != 0 && !is_known_to(c, guide)) {
-        call_fail(c, SG_REFUSED,
-                  "node %s leads %s and runs an earlier version, which does not know '%s': "
-                  "upgrade it first",
-                  n->founders[guide - 1].name, g.name, call_name(c));
+        call_fail(
+            c, SG_REFUSED,
+            "node %s leads %s, but runs an older version that does not support '%s'. Upgrade that node first",
+            n->founders[guide - 1].name, g.name, call_name(c));
     } else if (guide != 0) {
         forward(c, guide);
     } else {
@@ -354,7 +357,7 @@ static void call_try_there(struct call *c)
     if (f != NULL && c->lane->linked[f->id - 1]) {
         forward(c, f->id);
     } else {
-        call_fail(c, SG_NOTFOUND, "node %s is not connected: 'shardgate nodes list'",
+        call_fail(c, SG_NOTFOUND, "node %s is not connected. See 'shardgate nodes list'",
                   span_cstr(name, text, sizeof text));
     }
 }
@@ -427,7 +430,7 @@ void route_tick(struct route *r)
             c->started = true;
             call_expire(c);
         } else {
-            call_retry(c, SG_UNKNOWN, "the leader was replaced before it answered");
+            call_retry(c, SG_UNKNOWN, "the leader changed before it responded");
         }
     }
 }
@@ -465,7 +468,7 @@ static void call_unknown(struct call *c)
     char aba[ABA_TEXT_SIZE];
     char near[ABA_TEXT_SIZE];
 
-    call_fail(c, SG_NOTFOUND, "no shard has the routing number %s%s%s%s: 'shardgate shards list' shows them",
+    call_fail(c, SG_NOTFOUND, "no shard has the routing number %s%s%s%s. See 'shardgate shards list'",
               aba_text(c->request.routing_number, aba), nearest.n != 0 ? " (did you mean " : "",
               nearest.n != 0 ? aba_text(nearest, near) : "", nearest.n != 0 ? "?)" : "");
 }
@@ -509,11 +512,11 @@ static void unknown_confirmed(struct group_read *r, enum sg_err err)
 {
     struct call *c = CONTAINER_OF(r, struct call, exec.read);
     if (err != SG_OK) {
-        call_retry(c, SG_NOTLEADER, "the catalog's leader moved");
+        call_retry(c, SG_NOTLEADER, "the catalog's leader changed");
     } else if (catalog_model_shard(c->node->model, c->request.routing_number) != NULL) {
         call_locate(c);
     } else if (has_payment(c) && make_unknown(c->node, c->request.routing_number)) {
-        call_retry(c, SG_UNAVAILABLE, "the routing number is being made");
+        call_retry(c, SG_UNAVAILABLE, "the shard is still being created");
     } else {
         call_unknown(c);
     }
@@ -529,7 +532,7 @@ static void call_confirm_unknown(struct call *c)
     c->exec.read = (struct group_read){.done = unknown_confirmed};
     enum sg_err err = group_read(n->catalog, &c->exec.read);
     if (err != SG_OK) {
-        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the catalog's leader is busy or moved");
+        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the catalog's leader is busy or has changed");
     }
 }
 
@@ -613,14 +616,15 @@ static bool call_is_served(struct call *c)
 
     c->verb = &n->options.verbs[c->request.kind];
     if (c->verb->run == NULL || (c->verb->facts.right == RIGHT_NONE && c->hops == 0)) {
-        call_fail(c, SG_UNSUPPORTED, "node %s does not know the request '%s'", n->self->name, call_name(c));
+        call_fail(c, SG_UNSUPPORTED, "node %s does not support the request '%s'", n->self->name,
+                  call_name(c));
         return false;
     }
     if (n->state == NODE_RUNNING || c->verb->facts.where == VERB_ITSELF) {
         return true;
     }
-    call_fail(c, SG_UNAVAILABLE, "node %s is %s%s%s: ask another node", n->self->name,
-              node_state_name(n->state), n->refusal[0] != '\0' ? ": " : " and takes no requests yet",
+    call_fail(c, SG_UNAVAILABLE, "node %s is %s%s%s. Try another node", n->self->name,
+              node_state_name(n->state), n->refusal[0] != '\0' ? ": " : " and is not accepting requests yet",
               n->refusal);
     return false;
 }
@@ -659,7 +663,7 @@ static void incoming_go(struct incoming *in)
     uint32_t timeout_ms;
 
     if (in->err != SG_OK) {
-        call_fail(c, in->err, "the request cannot be understood: %s", in->why);
+        call_fail(c, in->err, "cannot parse the request: %s", in->why);
         return;
     }
     call_trace(c);
@@ -687,7 +691,7 @@ static void request_take(struct node *n, const struct message_forward *f, const 
     struct incoming in = {.call = c, .timeout_ms = f->timeout_ms, .why = ""};
 
     if (!fits) {
-        call_fail(c, SG_BUSY, "too many requests are under way on node %s: try again in a moment",
+        call_fail(c, SG_BUSY, "node %s has too many requests in progress. Try again in a moment",
                   n->self->name);
         return;
     }

@@ -169,6 +169,7 @@ json_t *plan_json(const struct call *c, bool applied, uint64_t version)
         REQUEST_PROPOSALS_REJECT) { /* "applied" is true as in 0.2.0, and means the rejection. */
         view_add(o, "rejected", json_true());
     }
+    proposal_describe(c, o);
     return o;
 }
 

@@ -68,7 +68,9 @@ bool plan_wait(struct call *c, enum verb_right right)
         return false;
     }
     if (open >= PROPOSALS_OPEN_MAX) {
-        call_fail(c, SG_BUSY, "%d proposals wait already: decide about some ('shardgate proposals list')",
+        call_fail(c, SG_BUSY,
+                  "%d proposals are already waiting, which is the limit. Approve or reject some first; see "
+                  "'shardgate proposals list'",
                   PROPOSALS_OPEN_MAX);
         return false;
     }
@@ -88,7 +90,8 @@ bool plan_wait(struct call *c, enum verb_right right)
     changes[count++] = (struct catalog_change){
         .kind = CATALOG_PROPOSAL, .name = p.name, .encoded = catalog_proposal_encoded(&p, a)};
     if (changes[count - 1].encoded.n > SETTINGS_SIZE_MAX_BYTES) {
-        call_fail(c, SG_TOOBIG, "this is more than one proposal holds: apply the file in parts");
+        call_fail(c, SG_TOOBIG,
+                  "the change is too large for one proposal. Split the file, and apply it in parts");
         return false;
     }
     plan->changes = changes;
@@ -156,11 +159,12 @@ bool proposal_fill(struct call *c, struct lane_slot *s, struct command *out)
         call_view_end(&v);
     }
     if (err != SG_OK) {
-        call_fail(c, err, "%s",
-                  err == SG_NOTFOUND ? "there is no such proposal: 'shardgate proposals list' shows them"
-                  : v.view.why[0] != 0
-                      ? v.view.why
-                      : "the proposal cannot be read here: 'shardgate status' tells of damage");
+        call_fail(
+            c, err, "%s",
+            err == SG_NOTFOUND ? "proposal not found. See 'shardgate proposals list'"
+            : v.view.why[0] != 0
+                ? v.view.why
+                : "cannot read the proposal on this node. Check for damaged data with 'shardgate status'");
         return false;
     }
     if (!rights_have(c, verb_facts((enum request_kind)row.verb)->right)) {
@@ -169,10 +173,39 @@ bool proposal_fill(struct call *c, struct lane_slot *s, struct command *out)
     if (c->request.kind == REQUEST_PROPOSALS_REJECT) {
         out->kind = COMMAND_REJECT;
     } else if (command_decode(row.act, &c->exec.arena, out) != SG_OK) {
-        call_fail(c, SG_CORRUPT, "what was proposed can't be read");
+        call_fail(c, SG_CORRUPT, "cannot decode the proposed command");
         return false;
     }
     out->by = span_str(c->name);
     out->proposal = number;
+    c->exec.proposed = (enum request_kind)row.verb;
     return true;
+}
+
+/* Return what remains to be done after a proposal of this kind is approved, or NULL if nothing does. */
+static const char *next_step(enum request_kind proposed)
+{
+    if (proposed == REQUEST_BACKUP_RESTORE) {
+        return "Nothing is restored yet. Run the same 'shardgate backup restore' command again to start the "
+               "restore";
+    }
+    if (proposed == REQUEST_INBOUND_PUT) {
+        return "To import the file, run the same 'shardgate inbound put' command again within an hour";
+    }
+    if (proposed == REQUEST_NODES_ADD || proposed == REQUEST_NODES_REMOVE ||
+        proposed == REQUEST_NODES_REPLACE) {
+        return "The operation runs in the background. Follow it with 'shardgate op list'";
+    }
+    return NULL;
+}
+
+void proposal_describe(const struct call *c, json_t *answer)
+{
+    if (c->request.kind != REQUEST_PROPOSALS_APPROVE) {
+        return;
+    }
+    view_add(answer, "verb", json_string(request_kind_name(c->exec.proposed)));
+    if (next_step(c->exec.proposed) != NULL) {
+        view_add(answer, "next_step", json_string(next_step(c->exec.proposed)));
+    }
 }

@@ -89,7 +89,8 @@ static const struct user_settings *named_user(struct call *c)
 
     if (at == all->users_count) {
         char meant[CATALOG_MEANT_SIZE];
-        call_fail(c, SG_NOTFOUND, "there is no %s%s: 'shardgate users list' and 'services list' show them",
+        call_fail(c, SG_NOTFOUND,
+                  "user or service %s not found%s. See 'shardgate users list' and 'shardgate services list'",
                   span_cstr(name, text, sizeof text),
                   catalog_meant(all->users, all->users_count, sizeof *all->users, 0, name, meant));
         return NULL;
@@ -176,7 +177,7 @@ void verb_users_add(struct call *c, struct lane_slot *slot)
         enum verb_right right = verb_right_of(roles[i]);
         if (right == RIGHT_NONE) {
             char name[NAME_SIZE_MAX + 1];
-            call_fail(c, SG_INVALID, "%s is no role: 'shardgate roles' shows them",
+            call_fail(c, SG_INVALID, "unknown role %s. See 'shardgate roles'",
                       span_cstr(roles[i], name, sizeof name));
             return;
         }
@@ -184,14 +185,16 @@ void verb_users_add(struct call *c, struct lane_slot *slot)
     }
     u.routing_numbers = parts_of(c, "routing_numbers", &u.routing_numbers_count);
     if (u.name.n == 0 || u.name.n > NAME_SIZE_MAX || u.routing_numbers_count > USER_SHARDS_MAX) {
-        call_fail(c, SG_INVALID, "a name of 1 to %d characters and at most %d routing numbers are expected",
+        call_fail(c, SG_INVALID,
+                  "the name must have 1 to %d characters, and at most %d routing numbers are allowed",
                   NAME_SIZE_MAX, USER_SHARDS_MAX);
         return;
     }
     if (u.roles == 0) {
-        call_fail(c, SG_INVALID, "roles: at least one is needed; 'shardgate roles' lists them");
+        call_fail(c, SG_INVALID, "roles: at least one role is required. See 'shardgate roles'");
     } else if (has_empty_limit(&c->request)) {
-        call_fail(c, SG_INVALID, "routing_numbers is empty: name at least one, or leave it out to grant all");
+        call_fail(c, SG_INVALID,
+                  "routing_numbers is empty. Name at least one, or omit it to grant access to all");
     } else {
         change_user(c, &u);
     }
@@ -265,18 +268,16 @@ void verb_tokens_create(struct call *c, struct lane_slot *slot)
     arena_reset(&c->exec.arena);
     if (!token_is_id(t.name) || !token_hash_read(request_arg(&c->request, "hash"), &t.hash) ||
         day_parse(request_arg(&c->request, "expires"), &t.last) != SG_OK) {
-        call_fail(c, SG_INVALID,
-                  "an id, the hash of a secret and a day on which the token ends are expected");
+        call_fail(c, SG_INVALID, "a token needs an ID, the hash of its secret and an expiration date");
         return;
     }
     if (t.last.n < today || t.last.n > today + TOKEN_DAYS_MAX) {
-        call_fail(c, SG_INVALID, "a token is good for at most %d days, and ends in the future",
-                  TOKEN_DAYS_MAX);
+        call_fail(c, SG_INVALID, "a token must expire in the future, and within %d days", TOKEN_DAYS_MAX);
         return;
     }
     size_t at = catalog_find(all->tokens, all->tokens_count, sizeof *all->tokens, t.name);
     if (at < all->tokens_count && memcmp(&all->tokens[at].hash, &t.hash, sizeof t.hash) != 0) {
-        call_fail(c, SG_EXISTS, "there is another token of this id: make a new one");
+        call_fail(c, SG_EXISTS, "another token already has this ID. Create the token again");
         return;
     }
     const struct cluster_settings wanted = {.tokens = &t, .tokens_count = 1};

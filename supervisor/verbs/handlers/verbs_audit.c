@@ -28,7 +28,7 @@ void verb_audit_write(struct call *c, struct lane_slot *slot)
     (void)slot;
     arena_release(&a);
     if (err != SG_OK || command.level > node_level_max(c->node)) {
-        call_fail(c, SG_INVALID, "these are no records for the audit trail");
+        call_fail(c, SG_INVALID, "the request does not contain valid audit records");
         return;
     }
     memset(&c->exec.proposal, 0, sizeof c->exec.proposal);

@@ -21,14 +21,16 @@ static void proposed(struct proposal *p, enum sg_err err)
     struct catalog_result r;
 
     if (err == SG_OK && catalog_result_decode(p->result, &c->exec.arena, &r) != SG_OK) {
-        call_fail(c, SG_UNKNOWN, "the catalog's answer could not be read: see 'shardgate config export'");
+        call_fail(c, SG_UNKNOWN,
+                  "cannot read the catalog's response. Check whether the change was applied with 'shardgate "
+                  "config export'");
         return;
     }
     if (err != SG_OK) {
         /* Repeating is safe: what was applied shows no difference any more. */
         call_retry(c, err == SG_STOPPED ? SG_UNKNOWN : err, sg_err_text(err));
     } else if (r.err == SG_CONFLICT) {
-        call_retry(c, SG_UNAVAILABLE, "the configuration was changed by somebody else at the same time");
+        call_retry(c, SG_UNAVAILABLE, "another request changed the configuration at the same time");
     } else if (r.err != SG_OK) {
         char reason[512];
         call_fail(c, r.err, "%s", span_cstr(r.reason, reason, sizeof reason));
@@ -78,12 +80,12 @@ static void propose_from(struct call *c, uint64_t base_version)
         catalog_command_encode(&command, &encoded);
     }
     if (encoded.n > ENTRY_SIZE_MAX_BYTES || (command.changes_count < left && !is_all_new(plan))) {
-        call_fail(c, SG_TOOBIG,
-                  "%zu changes are more than goes in as a whole (%d, or %u bytes), and some are of what is "
-                  "there: apply the "
-                  "file in parts, what others refer to first; %s",
-                  plan->changes_count, CATALOG_CHANGES_MAX, ENTRY_SIZE_MAX_BYTES,
-                  c->started ? "some of it may be there already" : "nothing was changed");
+        call_fail(
+            c, SG_TOOBIG,
+            "cannot apply %zu changes atomically: the limit is %d changes or %u bytes, unless all objects "
+            "are new. Apply the file in parts, starting with the objects that others refer to. %s",
+            plan->changes_count, CATALOG_CHANGES_MAX, ENTRY_SIZE_MAX_BYTES,
+            c->started ? "Some changes may already be applied" : "Nothing was changed");
         bytes_release(&encoded);
         return;
     }
@@ -111,10 +113,11 @@ static bool zones_are_known(struct call *c, const struct cluster_settings *wante
         char aba[ABA_TEXT_SIZE];
         char zone[64];
         if (o->zone(o->zone_impl, wanted->shards[i].zone) == NULL) {
-            call_fail(c, SG_INVALID,
-                      "shard %s: zone: %s is not a time zone of this system (try America/New_York)",
-                      aba_text(wanted->shards[i].routing_number, aba),
-                      span_cstr(wanted->shards[i].zone, zone, sizeof zone));
+            call_fail(
+                c, SG_INVALID,
+                "shard %s: zone: unknown time zone %s on this node. Use a name such as America/New_York",
+                aba_text(wanted->shards[i].routing_number, aba),
+                span_cstr(wanted->shards[i].zone, zone, sizeof zone));
             return false;
         }
     }
@@ -196,8 +199,8 @@ void plan_places_warn(const struct node *n, void (*warn)(void *to, const char *e
          i++) {
         const struct endpoint_settings *e = &n->model->cluster.endpoints[i];
         char name[NAME_SIZE_MAX + 1];
-        char why[640] =
-            "lies inside drop_dir, where the bank may take half-written files: move it beside drop_dir";
+        char why[640] = "is inside drop_dir, where the bank may pick up partially written files. Move it "
+                        "next to drop_dir";
         char text[sizeof why + NAME_SIZE_MAX + 128];
         if (e->kind != ENDPOINT_DIRECTORY) {
             continue;
@@ -254,9 +257,9 @@ static bool may_retire(struct call *c)
         return true;
     }
     call_fail(c, SG_REFUSED,
-              "shard %s%s would take no new payments any more: if that is meant, say the same with --allow "
-              "retire; nothing was changed",
-              aba_text(plan->retiring, aba), plan->retiring_count > 1 ? ", and others," : "");
+              "this change would retire shard %s%s, so new payments would be rejected. Nothing was changed. "
+              "To confirm, run the command again with --allow retire",
+              aba_text(plan->retiring, aba), plan->retiring_count > 1 ? " and others" : "");
     return false;
 }
 
@@ -345,7 +348,7 @@ static void file_is_read(struct work *w)
     if (f->call->node->catalog_ready) {
         file_plan(f);
     } else {
-        call_retry(f->call, SG_NOTLEADER, "the catalog's leader moved while the file was read");
+        call_retry(f->call, SG_NOTLEADER, "the catalog's leader changed while the file was being read");
     }
     mem_free(f);
 }
@@ -358,15 +361,15 @@ void verb_apply(struct call *c, struct lane_slot *slot)
 
     (void)slot;
     if (dry_run.n > 0 && !span_is(dry_run, "true") && !span_is(dry_run, "false")) {
-        call_fail(c, SG_INVALID, "dry_run: true or false is expected; nothing was changed");
+        call_fail(c, SG_INVALID, "dry_run: must be true or false. Nothing was changed");
         return;
     }
     if (n->model->nodes_count == 0) {
-        call_retry(c, SG_UNAVAILABLE, "the cluster was just formed and has not registered its nodes yet");
+        call_retry(c, SG_UNAVAILABLE, "the cluster is new and has not registered its nodes yet");
         return;
     }
     if (node_keys_is_due(n)) {
-        call_retry(c, SG_UNAVAILABLE, "the first key that payments are encrypted with is being made");
+        call_retry(c, SG_UNAVAILABLE, "the cluster is still creating its first encryption key");
         return;
     }
     arena_reset(&c->exec.arena); /* It may be tried many times. */

@@ -53,7 +53,8 @@ static void command_done(struct shard_command *command, enum sg_err err, const s
 
     if (err != SG_OK && command->command.kind == COMMAND_BULK && command->command.bulk.is_step) {
         call_fail(c, SG_UNKNOWN,
-                  "the command has begun, and the next leader finishes it. Check with --dry-run");
+                  "the leader changed after the command started. The next leader will finish it. Check what "
+                  "is left with --dry-run");
         return;
     }
     if (err != SG_OK) {
@@ -78,15 +79,17 @@ static void command_done(struct shard_command *command, enum sg_err err, const s
     if (continue_bulk(c, result)) {
         return;
     }
-    json_t *o = done_json(command->is_dry_run ? 0 : result->index, result->file,
-                          command->command.kind == COMMAND_CLOSE ? command->command.close.window.name : "",
-                          result->next != 0 ? "time ran out, and these are not all payments" : reason);
+    json_t *o = done_json(
+        command->is_dry_run ? 0 : result->index, result->file,
+        command->command.kind == COMMAND_CLOSE ? command->command.close.window.name : "",
+        result->next != 0 ? "the request timed out, so the totals do not include every payment" : reason);
     if (result->money.count > 0 || command->command.kind == COMMAND_BULK) {
         view_add(o, "payments", view_money(result->money));
     }
     if (command->is_dry_run) {
         view_add(o, "dry_run", json_true());
     }
+    proposal_describe(c, o);
     call_document(c, o);
 }
 
@@ -95,7 +98,7 @@ static bool take_window(struct call *c, char out[WINDOW_NAME_SIZE_MAX + 1])
 {
     struct span window = request_arg(&c->request, "window");
     if (window.n > WINDOW_NAME_SIZE_MAX) {
-        call_fail(c, SG_INVALID, "window: a name has at most %d characters", WINDOW_NAME_SIZE_MAX);
+        call_fail(c, SG_INVALID, "window: the name must have at most %d characters", WINDOW_NAME_SIZE_MAX);
         return false;
     }
     (void)span_cstr(window, out, WINDOW_NAME_SIZE_MAX + 1);
@@ -107,7 +110,7 @@ static bool take_stream(struct call *c, struct span *out)
 {
     *out = request_arg(&c->request, "stream");
     if (out->n > STREAM_NAME_SIZE_MAX) {
-        call_fail(c, SG_INVALID, "stream: a name has at most %d characters", STREAM_NAME_SIZE_MAX);
+        call_fail(c, SG_INVALID, "stream: the name must have at most %d characters", STREAM_NAME_SIZE_MAX);
         return false;
     }
     return true;
@@ -143,7 +146,7 @@ static bool take_ttl(struct call *c, int64_t *out_ms)
         return false;
     }
     if ((for_ms == 0 && c->request.kind != REQUEST_TRANSFERS_HOLD) || for_ms > (uint64_t)HOLD_MAX_MS) {
-        call_fail(c, SG_INVALID, "ttl: a hold ends by itself, after 31 days at most");
+        call_fail(c, SG_INVALID, "ttl: must be more than 0 and at most 31 days");
         return false;
     }
     *out_ms = (int64_t)for_ms;
@@ -190,7 +193,7 @@ static bool fill_webhook(struct call *c, struct lane_slot *s, struct command *ou
     (void)s;
     struct span name = request_arg(&c->request, "webhook");
     if (name.n == 0 || name.n > NAME_SIZE_MAX) {
-        call_fail(c, SG_INVALID, "webhook: the name that the configuration gives it is expected");
+        call_fail(c, SG_INVALID, "webhook: give the name of a configured webhook");
         return false;
     }
     out->kind = COMMAND_HOOK;
@@ -209,7 +212,8 @@ static bool fill_decide(struct call *c, struct lane_slot *s, struct command *out
     struct span as = request_arg(&c->request, "as");
     if (as.n > 0 && !span_is(as, "accepted")) {
         call_fail(c, SG_INVALID,
-                  "as: 'accepted', if the exception is what it says of its payment; else leave it out");
+                  "as: give 'accepted' to apply the exception to its payment, or omit it to leave the "
+                  "payment unchanged");
         return false;
     }
     out->kind = COMMAND_DECIDE;
@@ -228,8 +232,9 @@ static bool fill_file(struct call *c, struct lane_slot *s, struct command *out)
     uint64_t number;
 
     if (resolve && !span_is(as, "uploaded") && !span_is(as, "abandoned")) {
-        call_fail(c, SG_INVALID,
-                  "files resolve needs --as uploaded or --as abandoned: say what the bank has");
+        call_fail(
+            c, SG_INVALID,
+            "files resolve needs --as uploaded if the bank has the file, or --as abandoned if it does not");
         return false;
     }
     number = verb_file_number(c, s);
@@ -270,7 +275,7 @@ static bool fill_command(struct call *c, struct lane_slot *s, struct command *ou
     const struct verb_arg *reason = verb_option_arg(verb_sending(c->request.kind)->args, OPTION_REASON);
 
     if (reason != NULL && reason->is_required && request_arg(&c->request, reason->wire).n == 0) {
-        call_fail(c, SG_INVALID, "%s needs a reason ('--reason TEXT', over HTTP 'reason'): %s", call_name(c),
+        call_fail(c, SG_INVALID, "%s needs a reason (--reason TEXT, or 'reason' over HTTP): %s", call_name(c),
                   reason->help);
         return false;
     }
@@ -302,7 +307,7 @@ static void command_confirmed(struct group_read *r, enum sg_err err)
     if (err == SG_OK && s != NULL && s->shard != NULL && loop_now_ms(c->lane->loop) < c->deadline_ms) {
         command_begin(c, s);
     } else {
-        call_retry(c, SG_NOTLEADER, "no majority of replicas answered its leader in time");
+        call_retry(c, SG_NOTLEADER, "the leader could not reach a quorum of replicas in time");
     }
 }
 
@@ -318,6 +323,6 @@ void verb_command(struct call *c, struct lane_slot *s)
     c->exec.read = (struct group_read){.done = command_confirmed};
     err = group_read(shard_group(s->shard), &c->exec.read);
     if (err != SG_OK) {
-        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "its leader is busy or moved");
+        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the shard's leader is busy or has changed");
     }
 }

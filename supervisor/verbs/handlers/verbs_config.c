@@ -27,7 +27,7 @@ static json_t *found_json(const struct past_settings *p)
         bytes_printf(&text, " and %zu more", p->before_count - CHANGES_TOLD);
     }
     if (p->is_cut) {
-        bytes_printf(&text, "more than is kept: earlier versions are gone");
+        bytes_printf(&text, "too many changes to keep, so earlier versions were dropped");
     }
     json_t *o = view_text(span_bytes(&text));
     bytes_release(&text);
@@ -54,7 +54,7 @@ void verb_config_history(struct call *c, struct lane_slot *slot)
 static bool take_version(struct call *c, const char *name, bool is_needed, uint64_t *out)
 {
     if (is_needed && request_arg(&c->request, name).n == 0) {
-        call_fail(c, SG_INVALID, "which version? 'shardgate config history' lists them");
+        call_fail(c, SG_INVALID, "a version number is required. See 'shardgate config history'");
         return false;
     }
     return call_number(c, name, 0, out);
@@ -148,7 +148,7 @@ void verb_shards_retire(struct call *c, struct lane_slot *slot)
     (void)slot;
     arena_reset(&c->exec.arena); /* It may be tried many times. */
     if (s == NULL) {
-        call_fail(c, SG_NOTFOUND, "no shard has this routing number: 'shardgate shards list' shows them");
+        call_fail(c, SG_NOTFOUND, "no shard has this routing number. See 'shardgate shards list'");
         return;
     }
     struct shard_settings changed = s->settings;
@@ -165,7 +165,7 @@ static bool take_replicas(struct call *c, struct shard_settings *out)
         const uint8_t *comma = memchr(rest.p, ',', rest.n);
         size_t n = comma == NULL ? rest.n : (size_t)(comma - rest.p);
         if (out->replicas_count == REPLICAS_MAX || n == 0) {
-            call_fail(c, SG_INVALID, "up to %d nodes are expected, with a comma between two", REPLICAS_MAX);
+            call_fail(c, SG_INVALID, "give up to %d node names, separated by commas", REPLICAS_MAX);
             return false;
         }
         out->replicas[out->replicas_count++] = span_of(rest.p, n);
@@ -196,7 +196,7 @@ static bool may_copy(struct call *c, struct aba like, struct span endpoint)
         const struct catalog_shard *s = catalog_model_shard(c->node->model, sight.only[i]);
         may_use = s != NULL && uses_endpoint(&s->settings, endpoint);
     }
-    const char *why = !sight_has(&sight, like) ? "the shard to copy is none of them"
+    const char *why = !sight_has(&sight, like) ? "the shard to copy is not one of them"
                       : !may_use               ? "none of them uses this endpoint"
                                                : NULL;
     if (why != NULL) {
@@ -224,10 +224,9 @@ void verb_shards_create(struct call *c, struct lane_slot *slot)
         return;
     }
     if (other == NULL || c->request.routing_number.n == 0) {
-        call_fail(
-            c, SG_INVALID,
-            "like: a routing number that is there already is expected, whose settings the new one gets: "
-            "'shardgate shards list' shows them");
+        call_fail(c, SG_INVALID,
+                  "like: give the routing number of an existing shard whose settings to copy. See 'shardgate "
+                  "shards list'");
         return;
     }
     struct shard_settings s = catalog_shard_like(&other->settings, c->request.routing_number);
@@ -241,17 +240,16 @@ void verb_shards_create(struct call *c, struct lane_slot *slot)
         bool is_same = span_eq(now.endpoint, s.endpoint) && span_eq(now.destination_name, s.destination_name);
         if (!is_same) {
             call_fail(c, SG_EXISTS,
-                      "this shard is there already, with other settings: 'shardgate config export' shows "
-                      "them, and 'shardgate apply' changes them");
+                      "this shard already exists with different settings. View them with 'shardgate config "
+                      "export', and change them with 'shardgate apply -f FILE'");
             return;
         }
         s = now;
     } else if (there != NULL && ((endpoint.n > 0 && !span_eq(endpoint, there->settings.endpoint)) ||
                                  (bank.n > 0 && !span_eq(bank, there->settings.destination_name)))) {
-        call_fail(
-            c, SG_EXISTS,
-            "this shard was retired with another endpoint or name, and would come back as it was: leave them "
-            "out, and 'shardgate apply' changes them");
+        call_fail(c, SG_EXISTS,
+                  "this shard was retired with a different endpoint or name, and it reopens with its old "
+                  "settings. Omit --endpoint and --name, then change them with 'shardgate apply -f FILE'");
         return;
     } else if (there != NULL) { /* It comes back as it was. */
         s = there->settings;

@@ -12,7 +12,9 @@ bool dishonor_refuses(struct call *c)
 {
     for (size_t i = 0; i < c->request.transfers_count; i++) {
         if (c->request.transfers[i].dishonors != 0) {
-            call_fail(c, SG_REFUSED, "a return is sent back by 'shardgate returns dishonor' alone");
+            call_fail(
+                c, SG_REFUSED,
+                "a dishonored return cannot be submitted as a payment. Use 'shardgate returns dishonor'");
             return true;
         }
     }
@@ -56,7 +58,8 @@ static bool take_days(struct call *c, struct day *settled, struct day *returned)
                        day_parse(span_of(text.p, size), settled) != SG_OK ||
                        day_parse(span_of(text.p + size + 1, size), returned) != SG_OK)) {
         call_fail(c, SG_INVALID,
-                  "date: when the entry settled and when our bank returned it, like 2026-11-30,2026-12-01");
+                  "date: give the day the entry settled and the day your bank returned it, such as "
+                  "2026-11-30,2026-12-01");
         return false;
     }
     return true;
@@ -84,8 +87,7 @@ static bool make(struct call *c, struct lane_slot *s, uint64_t item, struct tran
     if (err == SG_EXISTS) {
         answer(c, "folded", out, NULL);
     } else if (err != SG_OK) {
-        call_fail(c, err, "%s",
-                  why[0] != '\0' ? why : "the return can't be read on the node that leads: ask again");
+        call_fail(c, err, "%s", why[0] != '\0' ? why : "the leader cannot read the return. Try again");
     }
     return err == SG_OK;
 }
@@ -97,7 +99,7 @@ static void rows_confirmed(struct group_read *read, enum sg_err err)
     struct lane_slot *s = lane_slot(c->lane, c->request.routing_number.n);
     uint64_t item;
     if (err != SG_OK || s == NULL || s->shard == NULL) {
-        call_retry(c, SG_NOTLEADER, "no majority of replicas answered its leader in time");
+        call_retry(c, SG_NOTLEADER, "the leader could not reach a quorum of replicas in time");
         return;
     }
     arena_reset(&c->exec.arena); /* It may be tried many times. */
@@ -112,12 +114,13 @@ static void rows_confirmed(struct group_read *read, enum sg_err err)
 void verb_returns_dishonor(struct call *c, struct lane_slot *s)
 {
     if (c->lane->level < LEVEL_DISHONOR) {
-        call_fail(c, SG_REFUSED, "this needs level %u: 'shardgate upgrade status'", LEVEL_DISHONOR);
+        call_fail(c, SG_REFUSED, "this command needs format version %u. See 'shardgate upgrade status'",
+                  LEVEL_DISHONOR);
         return;
     }
     c->exec.read = (struct group_read){.done = rows_confirmed};
     enum sg_err err = group_read(shard_group(s->shard), &c->exec.read);
     if (err != SG_OK) {
-        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "its leader is busy or moved");
+        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the shard's leader is busy or has changed");
     }
 }

@@ -25,7 +25,7 @@ static size_t drill_of(const struct call *c)
 
 static void is_under_way(struct call *c)
 {
-    call_fail(c, SG_REFUSED, "a drill of this routing number is under way: wait until it is over");
+    call_fail(c, SG_REFUSED, "a drill is already running on this shard. Wait for it to finish");
 }
 
 static void begin(struct call *c, struct lane_slot *s)
@@ -67,11 +67,10 @@ static bool is_test_shard(struct call *c, const struct lane_slot *s)
 
     arena_release(&a);
     if (!is_test) {
-        call_fail(
-            c, SG_REFUSED,
-            "%s is no test shard, and a drill interrupts it: mark one with 'test: true' in the configuration "
-            "('shardgate apply')",
-            aba_text(c->request.routing_number, aba));
+        call_fail(c, SG_REFUSED,
+                  "cannot run a drill on %s: it is not a test shard, and a drill interrupts payments. Set "
+                  "'test: true' on a shard with 'shardgate apply -f FILE'",
+                  aba_text(c->request.routing_number, aba));
     }
     return is_test;
 }
@@ -100,7 +99,7 @@ void verb_drill(struct call *c, struct lane_slot *s)
         return;
     }
     if (what == DRILLS || c->exec.number < 1 || c->exec.number > DRILL_MAX_MS) {
-        call_fail(c, SG_INVALID, "leader-kill, pause or partition is expected, for up to %d ms",
+        call_fail(c, SG_INVALID, "the drill must be leader-kill, pause or partition, and last at most %d ms",
                   DRILL_MAX_MS);
         return;
     }

@@ -42,8 +42,9 @@ static json_t *trial_text(const struct bank_report *r)
     if (!r->is_on_trial) {
         return json_null();
     }
-    return json_sprintf("failed %u times in a row: one request at a time until it answers%s%s",
-                        (unsigned)r->failures_in_a_row, r->next_try_ms != 0 ? ", the next one from " : "",
+    return json_sprintf("failed %u times in a row, so requests are sent one at a time until one succeeds%s%s",
+                        (unsigned)r->failures_in_a_row,
+                        r->next_try_ms != 0 ? ". The next attempt is after " : "",
                         r->next_try_ms != 0 ? time_text(r->next_try_ms, time) : "");
 }
 
@@ -225,7 +226,7 @@ static const struct endpoint_settings *endpoint_named(struct call *c)
     if (i == all->endpoints_count) {
         char meant[CATALOG_MEANT_SIZE];
         call_fail(
-            c, SG_NOTFOUND, "there is no endpoint %s%s: 'shardgate endpoints list' shows them",
+            c, SG_NOTFOUND, "endpoint %s not found%s. See 'shardgate endpoints list'",
             span_cstr(name, text, sizeof text),
             catalog_meant(all->endpoints, all->endpoints_count, sizeof *all->endpoints, 0, name, meant));
         return NULL;
@@ -305,7 +306,7 @@ static const struct endpoint_settings *endpoint_wanted(struct call *c)
             return &wanted.endpoints[i];
         }
     }
-    call_fail(c, SG_NOTFOUND, "the configuration has no such endpoint");
+    call_fail(c, SG_NOTFOUND, "endpoint not found in the configuration");
     return NULL;
 }
 
@@ -328,7 +329,7 @@ static struct endpoint_question *question_new(struct call *c, enum bank_op op,
     enum sg_err err = endpoint_settings_decode(span_bytes(&encoded), &q->arena, &q->endpoint);
     bytes_release(&encoded);
     if (err != SG_OK) { /* Not what came out of the catalog. */
-        call_fail(c, err, "the endpoint has values that can't be stored");
+        call_fail(c, err, "the endpoint has settings that cannot be stored");
         question_free(q);
         return NULL;
     }
@@ -394,7 +395,8 @@ static void keys_shown(struct bank_request *r)
         rest = span_of(end + 1, rest.n - n - 1);
     }
     if (json_array_size(rows) == 0) {
-        const char *why = r->answer == BANK_OK ? "it shows no key of a kind that can be pinned" : r->text;
+        const char *why =
+            r->answer == BANK_OK ? "the server offers no host key of a supported type" : r->text;
         view_append(rows, json_pack("{s:s,s:n,s:n,s:n,s:n,s:o}", "node", node, "type", "fingerprint",
                                     "pinned", "key", "why", view_text(span_str(why))));
     }

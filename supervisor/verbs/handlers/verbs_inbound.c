@@ -12,7 +12,8 @@ static bool fill_put(struct call *c, struct command *out)
     bool is_piece = request_arg(&c->request, "file").n > 0;
     uint64_t kind = 0;
     if (sha256.n != SHA256_SIZE || (!is_piece && (name.n == 0 || name.n > INBOUND_NAME_SIZE_MAX))) {
-        call_fail(c, SG_INVALID, "inbound put needs a name of up to %d characters, and the SHA-256",
+        call_fail(c, SG_INVALID,
+                  "inbound put needs a file name of at most %d characters, and the file's SHA-256",
                   INBOUND_NAME_SIZE_MAX);
         return false;
     }
@@ -21,7 +22,7 @@ static bool fill_put(struct call *c, struct command *out)
         return false;
     }
     if (kind >= INBOUND_KINDS) {
-        call_fail(c, SG_INVALID, "kind: auto, returns, reconciliation, incoming or acks");
+        call_fail(c, SG_INVALID, "kind: must be auto, returns, reconciliation, incoming or acks");
         return false;
     }
     memcpy(&out->inbound.sha256, sha256.p, sizeof out->inbound.sha256);
@@ -30,7 +31,7 @@ static bool fill_put(struct call *c, struct command *out)
     out->inbound.kind = (enum inbound_kind)kind;
     out->inbound.data = is_piece ? request_arg(&c->request, "data") : SPAN_NONE;
     if (out->inbound.data.n > INBOUND_PIECE_BYTES) {
-        call_fail(c, SG_TOOBIG, "a piece has up to %u bytes", INBOUND_PIECE_BYTES);
+        call_fail(c, SG_TOOBIG, "a chunk must have at most %u bytes", INBOUND_PIECE_BYTES);
         return false;
     }
     return true;

@@ -109,12 +109,14 @@ void verb_keys_retire(struct call *c, struct lane_slot *slot)
         found = m->keys[i].number == number ? &m->keys[i] : found;
     }
     if (found == NULL) {
-        call_fail(c, SG_NOTFOUND, "there is no key %llu: 'shardgate keys list' shows them",
+        call_fail(c, SG_NOTFOUND, "key %llu not found. See 'shardgate keys list'",
                   (unsigned long long)number);
     } else if (found->retired_ms != 0) {
         carry_out(c, NULL, ""); /* The second time. */
     } else if (number == catalog_keys_newest(m)) {
-        call_fail(c, SG_REFUSED, "key %llu is in use: 'shardgate keys rotate' makes the next one first",
+        call_fail(c, SG_REFUSED,
+                  "cannot retire key %llu: it is the current key. Create a new one first with 'shardgate "
+                  "keys rotate'",
                   (unsigned long long)number);
     } else if ((err = node_keys_may_retire(c->node, why, sizeof why)) == SG_UNAVAILABLE) {
         call_retry(c, err, why);

@@ -37,11 +37,11 @@ static void moved_poll(struct task *t)
     if (is_over && (relocate_own_lane(c->node, group) != 0) == wants_own) {
         outcome(c, "MOVED");
     } else if (is_over) {
-        call_fail(c, SG_REFUSED, "%s keeps it where it is: %s", c->node->self->name,
-                  is_ours ? r->why : "ask again, and it says why");
+        call_fail(c, SG_REFUSED, "%s did not move the shard to another lane: %s", c->node->self->name,
+                  is_ours ? r->why : "the cause is no longer known. Run the command again to see it");
     } else if (c->lane->leaving_stopped || loop_now_ms(c->lane->loop) >= c->deadline_ms) {
         call_fail(c, SG_UNKNOWN,
-                  "%s goes on with it: 'shardgate nodes show %s' says in which lane it is then",
+                  "%s is still moving the shard. Check its lane with 'shardgate nodes show %s'",
                   c->node->self->name, c->node->self->name);
     } else {
         loop_after(c->lane->loop, &c->task, MOVED_POLL_MS);
@@ -52,11 +52,10 @@ static void no_lane(struct call *c)
 {
     const struct node *n = c->node;
     call_fail(c, SG_REFUSED,
-              n->options.own_lanes_count == 0 ? "%s has no lane for a routing number alone: set own_lanes: 1 "
-                                                "in its configuration and start it anew"
-                                              : "all lanes of %s for routing numbers alone are taken: "
-                                                "'shardgate shards demote' gives one back, or "
-                                                "raise own_lanes in its configuration and start it anew",
+              n->options.own_lanes_count == 0
+                  ? "%s has no dedicated lanes. Set own_lanes: 1 in its node file, and restart it"
+                  : "all dedicated lanes of %s are in use. Free one with 'shardgate shards demote ABA', or "
+                    "raise own_lanes in its node file and restart it",
               n->self->name);
 }
 
@@ -78,11 +77,12 @@ void verb_own_lane(struct call *c, struct lane_slot *slot)
         return;
     }
     if (catalog_model_shard(n->model, c->request.routing_number) == NULL) {
-        call_fail(c, SG_NOTFOUND, "%s knows no such routing number: 'shardgate shards list' shows them",
+        call_fail(c, SG_NOTFOUND, "%s has no shard with this routing number. See 'shardgate shards list'",
                   n->self->name);
     } else if (n->model->level.level < LEVEL_JOURNAL) {
         call_fail(c, SG_REFUSED,
-                  "an earlier program would look for it in its old lane: 'shardgate upgrade status'");
+                  "cannot move a shard to another lane until the upgrade is finalized, because older "
+                  "versions would not find it there. See 'shardgate upgrade status'");
     } else if (has_own == wants_own) {
         outcome(c, "ALREADY_THERE");
     } else if (wants_own && relocate_free_lane(n) == 0) {
@@ -90,10 +90,9 @@ void verb_own_lane(struct call *c, struct lane_slot *slot)
     } else if (call_flag(c, "dry_run")) {
         outcome(c, "POSSIBLE");
     } else if (relocate_begin(n, group, wants_own) != SG_OK) {
-        call_fail(
-            c, SG_REFUSED,
-            "%s moves another routing number at this moment, or is leaving: ask again when it is through",
-            n->self->name);
+        call_fail(c, SG_REFUSED,
+                  "%s is moving another shard, or is shutting down. Try again when it has finished",
+                  n->self->name);
     } else {
         c->task.run = moved_poll;
         moved_poll(&c->task);

@@ -41,8 +41,7 @@ static bool transfer_is_timely(struct call *c, struct shard *s, const struct gro
     if (call_flag(c, "force") || !shard_is_near_cutoff(s, reason, sizeof reason)) {
         return true;
     }
-    (void)snprintf(why, sizeof why,
-                   "%s: wait until that is over, or move leadership all the same with --force", reason);
+    (void)snprintf(why, sizeof why, "%s. Wait, or transfer leadership anyway with --force", reason);
     transfer_outcome_why(c, "REFUSED_NEAR_CUTOFF", status->leader, status->term, why);
     return false;
 }
@@ -66,11 +65,12 @@ static void transfer_ended(struct call *c, const struct lane_slot *s, const stru
 {
     bool as_wished = c->exec.number == 0 || status->leader == c->exec.number;
     bool is_elsewhere = s->preferred != 0 && s->preferred != status->leader && !s->lane->is_paused;
-    char why[3 * NAME_SIZE_MAX];
+    char why[NAME_SIZE_MAX + 128];
     if (as_wished && is_elsewhere && s->pinned == 0) {
-        (void)snprintf(why, sizeof why,
-                       "it goes back to %s, which is preferred, unless 'shardgate shards pin' keeps it",
-                       s->lane->founders[s->preferred - 1].name);
+        (void)snprintf(
+            why, sizeof why,
+            "leadership will return to the preferred node %s, unless you pin it with 'shardgate shards pin'",
+            s->lane->founders[s->preferred - 1].name);
         transfer_outcome_why(c, "TRANSFERRED", status->leader, status->term, why);
     } else {
         transfer_outcome(c, as_wished ? "TRANSFERRED" : "LEADER_CHANGED", status->leader, status->term);
@@ -111,17 +111,19 @@ static bool transfer_is_wanted(struct call *c, const struct lane_slot *s, const 
     const struct lane *l = s->lane;
     uint64_t to = c->exec.number;
     const char *outcome = "REFUSED_DRAINED";
-    char why[2 * NAME_SIZE_MAX + 80];
+    char why[2 * NAME_SIZE_MAX + 128];
     char aba[ABA_TEXT_SIZE];
 
     if (to != 0 && (l->drained & 1u << (to - 1)) != 0) {
-        (void)snprintf(why, sizeof why, "%s is drained and leads nothing: 'shardgate nodes undrain %s' first",
+        (void)snprintf(why, sizeof why,
+                       "%s is drained and cannot lead. Run 'shardgate nodes undrain %s' first",
                        l->founders[to - 1].name, l->founders[to - 1].name);
     } else if (s->pinned != 0 && to != s->pinned) {
         outcome = "REFUSED_PINNED";
-        (void)snprintf(why, sizeof why,
-                       "it is pinned to %s: 'shardgate shards unpin %s' first, or pin it elsewhere",
-                       l->founders[s->pinned - 1].name, aba_text(c->request.routing_number, aba));
+        (void)snprintf(
+            why, sizeof why,
+            "the shard is pinned to %s. Run 'shardgate shards unpin %s' first, or pin it to another node",
+            l->founders[s->pinned - 1].name, aba_text(c->request.routing_number, aba));
     } else {
         return true;
     }
@@ -137,7 +139,7 @@ static bool transfer_target(struct call *c, const struct group_status *status)
     char name[NAME_SIZE_MAX + 1];
 
     if (to.n > 0 && f == NULL) {
-        call_fail(c, SG_NOTFOUND, "there is no node %s: 'shardgate nodes list' shows them",
+        call_fail(c, SG_NOTFOUND, "node %s not found. See 'shardgate nodes list'",
                   span_cstr(to, name, sizeof name));
         return false;
     }
@@ -200,9 +202,11 @@ static void transfer_try(struct task *t)
     } else if (err == SG_NOTLEADER) {
         call_retry(c, err, "this node just lost leadership");
     } else if (err == SG_INVALID) {
-        call_fail(c, err, "that node holds no voting replica of this shard: see 'shardgate shards show'");
+        char aba[ABA_TEXT_SIZE];
+        call_fail(c, err, "that node has no voting replica of this shard. See 'shardgate replica list %s'",
+                  aba_text(c->request.routing_number, aba));
     } else {
-        call_fail(c, err, "another transfer of leadership is under way: look again in a moment");
+        call_fail(c, err, "another leadership transfer is in progress. Try again in a moment");
     }
 }
 

@@ -92,7 +92,7 @@ void verb_op_show(struct call *c, struct lane_slot *slot)
             return;
         }
     }
-    call_fail(c, SG_NOTFOUND, "there is no operation %s: 'shardgate op list' shows them",
+    call_fail(c, SG_NOTFOUND, "operation %s not found. See 'shardgate op list'",
               span_cstr(name, text, sizeof text));
 }
 
@@ -131,11 +131,10 @@ static bool may_replace(struct call *c, struct catalog_wish *w)
         (f != n->self && !n->members[f->id - 1].is_usable)) {
         return true;
     }
-    call_fail(
-        c, SG_REFUSED,
-        "node %s runs with the data directory that the cluster knows: stop it first, if that is to be given "
-        "up; the directory must not come back afterwards",
-        f->name);
+    call_fail(c, SG_REFUSED,
+              "cannot replace node %s: it is running with its current data directory. To discard that "
+              "directory, stop the node first, and never start it with that directory again",
+              f->name);
     return false;
 }
 
@@ -147,15 +146,15 @@ static const struct asked {
     const char *needs;
 } asked[] = {
     {REQUEST_REPLICA_ADD, OPERATION_ADD, true, false, true,
-     "a routing number, and to: the node that gets one"},
+     "a routing number and 'to', the node for the new replica"},
     {REQUEST_REPLICA_REMOVE, OPERATION_REMOVE, true, true, false,
-     "a routing number, and from: the node that loses its replica"},
+     "a routing number and 'from', the node that holds the replica"},
     {REQUEST_REPLICA_MOVE, OPERATION_MOVE, true, true, true,
-     "a routing number, from: the node that loses the replica, and to: the node that gets it"},
-    {REQUEST_NODES_REPLACE, OPERATION_REPLACE, false, false, true, "to: the node, and nothing else"},
+     "a routing number, 'from' (the node that holds the replica) and 'to' (the node to move it to)"},
+    {REQUEST_NODES_REPLACE, OPERATION_REPLACE, false, false, true, "only 'to', the node to replace"},
     {REQUEST_NODES_ADD, OPERATION_JOIN, false, false, true,
-     "to: the new node, peer and client: its addresses"},
-    {REQUEST_NODES_REMOVE, OPERATION_LEAVE, false, true, false, "from: the node, and nothing else"},
+     "'to' (the new node), and 'peer' and 'client' (its addresses)"},
+    {REQUEST_NODES_REMOVE, OPERATION_LEAVE, false, true, false, "only 'from', the node to remove"},
 };
 
 static const struct asked *asked_of(enum request_kind kind)
@@ -201,7 +200,8 @@ void verb_operation(struct call *c, struct lane_slot *slot)
         return;
     }
     if (wish.reason.n > REASON_SIZE_MAX) {
-        call_fail(c, SG_INVALID, "reason: %zu bytes; %d are allowed", wish.reason.n, REASON_SIZE_MAX);
+        call_fail(c, SG_INVALID, "reason: %zu bytes is too long. The limit is %d", wish.reason.n,
+                  REASON_SIZE_MAX);
         return;
     }
     if (wish.kind == OPERATION_REPLACE && !may_replace(c, &wish)) {
@@ -250,7 +250,7 @@ void verb_op_cancel(struct call *c, struct lane_slot *slot)
     (void)slot;
     rights_sight(c, &sight);
     if (!sight.is_all && (o == NULL || !sight_has(&sight, o->routing_number))) {
-        call_fail(c, SG_NOTFOUND, "there is no such operation: 'shardgate op list' shows them");
+        call_fail(c, SG_NOTFOUND, "operation not found. See 'shardgate op list'");
         return;
     }
     /* What it takes to have a node come or go, it takes to undo that. */

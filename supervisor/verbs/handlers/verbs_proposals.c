@@ -58,7 +58,7 @@ static const struct proposal_settings *named(struct call *c)
 {
     const struct proposal_settings *p = find(c, request_arg(&c->request, "id"));
     if (p == NULL) {
-        call_fail(c, SG_NOTFOUND, "there is no such proposal: 'shardgate proposals list' shows them");
+        call_fail(c, SG_NOTFOUND, "proposal not found. See 'shardgate proposals list'");
     }
     return p;
 }
@@ -138,6 +138,7 @@ static void decide(struct call *c, enum proposal_state state)
     }
     arena_reset(&c->exec.arena);
     c->exec.waits_as = NULL;
+    c->exec.proposed = (enum request_kind)p->verb;
     c->exec.plan =
         (struct catalog_plan){.lines = copied(c, p->lines, p->lines_count), .lines_count = p->lines_count};
     if (p->state == state && span_is(p->decided_by, c->name)) {

@@ -71,7 +71,7 @@ bool acknowledge_fill(struct call *c, struct lane_slot *s, struct command *out)
     out->review.day = DAY_NONE;
     out->review.reason = request_arg(&c->request, "reason");
     if (!open_item_parse(request_arg(&c->request, "id"), &out->review.kind, &out->review.number)) {
-        call_fail(c, SG_NOTFOUND, "there is no such open item: 'shardgate open-items list' shows them");
+        call_fail(c, SG_NOTFOUND, "open item not found. See 'shardgate open-items list'");
         return false;
     }
     return true;

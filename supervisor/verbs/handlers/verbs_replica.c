@@ -44,6 +44,7 @@ static void distrust_poll(struct task *t)
 static void distrust(struct call *c, struct lane_slot *s)
 {
     char reason[REASON_SIZE_MAX + 1];
+    char aba[ABA_TEXT_SIZE];
     enum sg_err err = group_distrust(shard_group(s->shard), c->exec.number,
                                      span_cstr(request_arg(&c->request, "reason"), reason, sizeof reason));
     if (err == SG_OK && c->exec.number == c->node->self->id) {
@@ -52,14 +53,15 @@ static void distrust(struct call *c, struct lane_slot *s)
         c->task.run = distrust_poll;
         distrust_poll(&c->task);
     } else if (err == SG_INVALID) {
-        call_fail(c, err, "that node holds no replica of this shard: see 'shardgate shards show'");
+        call_fail(c, err, "that node has no replica of this shard. See 'shardgate replica list %s'",
+                  aba_text(c->request.routing_number, aba));
     } else if (err == SG_UNAVAILABLE) {
-        call_fail(
-            c, SG_REFUSED,
-            "that replica is not heard from, or no other one is that has rows to give: start the others "
-            "first, see 'shardgate shards show'");
+        call_fail(c, SG_REFUSED,
+                  "cannot rebuild the replica: it is unreachable, or no other replica is available to copy "
+                  "from. Start the missing nodes; see 'shardgate replica list %s'",
+                  aba_text(c->request.routing_number, aba));
     } else {
-        call_retry(c, SG_NOTLEADER, "leadership moved");
+        call_retry(c, SG_NOTLEADER, "the leader changed");
     }
 }
 
@@ -89,12 +91,12 @@ void verb_replica_distrust(struct call *c, struct lane_slot *s)
 
     if (reason.n == 0) {
         call_fail(c, SG_INVALID,
-                  "replica distrust needs a reason ('--reason TEXT', over HTTP 'reason'): it stands in the "
-                  "events of the shard");
+                  "replica rebuild needs a reason (--reason TEXT, or 'reason' over HTTP), which is recorded "
+                  "in the shard's events");
         return;
     }
     if (f == NULL) {
-        call_fail(c, SG_NOTFOUND, "there is no node %s: 'shardgate nodes list' shows them",
+        call_fail(c, SG_NOTFOUND, "node %s not found. See 'shardgate nodes list'",
                   span_cstr(node, name, sizeof name));
         return;
     }

@@ -40,12 +40,14 @@ static bool take_entries(struct call *c, struct lane_slot *s, uint64_t file, uin
         call_view_end(&v);
     }
     if (err == SG_TOOBIG) {
-        call_fail(c, SG_INVALID, "entries: %d at most at once: name the others after them", REQUEUE_ENTRIES);
+        call_fail(c, SG_INVALID,
+                  "entries: at most %d are allowed at once. Run the command again for the rest",
+                  REQUEUE_ENTRIES);
     } else if (err == SG_NOTFOUND) {
-        call_fail(c, err, "entries: %s is neither the id nor the trace number of a payment in this file",
+        call_fail(c, err, "entries: %s is not the ID or trace number of a payment in this file",
                   span_cstr(bad, text, sizeof text));
     } else if (err != SG_OK) {
-        call_fail(c, err, "the payments of this file can't be read on the node that leads: ask again");
+        call_fail(c, err, "the leader cannot read the payments of this file. Try again");
     }
     return err == SG_OK;
 }

@@ -11,7 +11,7 @@ static bool take_digest(struct call *c, const char *name, struct digest *out)
 {
     struct span given = request_arg(&c->request, name);
     if (given.n != DIGEST_SIZE) {
-        call_fail(c, SG_INVALID, "%s: a digest of %d bytes is expected", name, DIGEST_SIZE);
+        call_fail(c, SG_INVALID, "%s: must be a digest of %d bytes", name, DIGEST_SIZE);
         return false;
     }
     memcpy(out->b, given.p, DIGEST_SIZE);
@@ -65,7 +65,8 @@ static void piece_is_written(struct lane_piece *piece, enum sg_err err)
     if (err == SG_OK) {
         answer_wants(p->call, p->slot);
     } else {
-        call_fail(p->call, err, "node %s can't restore it: %s", p->call->node->self->name, piece->why);
+        call_fail(p->call, err, "node %s cannot restore the shard: %s", p->call->node->self->name,
+                  piece->why);
     }
 }
 
@@ -90,10 +91,12 @@ void verb_restore_piece(struct call *c, struct lane_slot *slot)
     }
     enum sg_err err = lane_slot_load(slot, &p->piece);
     if (err == SG_BUSY) {
-        call_fail(c, SG_REFUSED, "node %s has no room for it: 'shardgate nodes show %s' says what is free",
+        call_fail(c, SG_REFUSED,
+                  "node %s does not have enough disk space for the backup. Check its free space with "
+                  "'shardgate nodes show %s'",
                   c->node->self->name, c->node->self->name);
     } else if (err != SG_OK) {
-        call_fail(c, err, "this is no piece of the backup that the restore was begun with");
+        call_fail(c, err, "this chunk does not belong to the backup that the restore started with");
     }
 }
 
@@ -136,9 +139,9 @@ static void survey_end(struct survey *s)
         return;
     }
     if (!c->node->catalog_ready || c->node->model->version != s->version) {
-        call_retry(c, SG_UNAVAILABLE, "the catalog changed while the nodes were asked");
+        call_retry(c, SG_UNAVAILABLE, "the catalog changed while the nodes were being checked");
     } else if (s->is_unclear) {
-        call_retry(c, SG_BUSY, "a node that is up has not said what it has of the shard");
+        call_retry(c, SG_BUSY, "a running node has not yet reported the state of its replica");
     } else {
         decide(c, &s->wish);
     }
@@ -218,12 +221,13 @@ void verb_backup_restore(struct call *c, struct lane_slot *slot)
         return;
     }
     if (wish.reason.n == 0 || wish.reason.n > REASON_SIZE_MAX) {
-        call_fail(c, SG_INVALID, "a reason of 1 to %d bytes is needed: it stands in the audit trail",
+        call_fail(c, SG_INVALID,
+                  "a restore needs a reason of 1 to %d bytes, which is recorded in the audit trail",
                   REASON_SIZE_MAX);
     } else if (wish.term / RESTORE_TERMS >= RESTORES_MAX || digest_is_none(&wish.backup)) {
-        call_fail(c, SG_INVALID, "no backup has such a term or digest");
+        call_fail(c, SG_INVALID, "the backup's term or digest is invalid");
     } else if (!span_is(request_arg(r, "cluster"), c->node->cluster)) {
-        call_fail(c, SG_REFUSED, "the backup is of cluster %s, and this is %s",
+        call_fail(c, SG_REFUSED, "the backup belongs to cluster %s, but this cluster is %s",
                   span_cstr(request_arg(r, "cluster"), cluster, sizeof cluster), c->node->cluster);
     } else {
         survey(c, &wish);

@@ -164,7 +164,7 @@ static void take(struct work *w)
     if (err != SG_OK && r->v.view.err == SG_OK) {
         r->v.view.err = err;
         (void)snprintf(r->v.view.why, sizeof r->v.view.why,
-                       "the payments of this file can't be read on the node that leads: ask again");
+                       "the leader cannot read the payments of this file. Try again");
     }
 }
 
@@ -179,7 +179,8 @@ static void go_on(struct call *c)
     if (r->place >= r->members_count || is_full || loop_now_ms(c->lane->loop) >= r->until_ms) {
         reply_how_far(c, r);
     } else if (s == NULL || s->shard == NULL || c->lane->leaving_stopped) {
-        call_retry(c, SG_UNKNOWN, "some of it is done: ask again, what is taken back already folds");
+        call_retry(c, SG_UNKNOWN,
+                   "only some payments were reversed. Run the command again; no payment is reversed twice");
     } else {
         submit_next(c, s);
     }
@@ -219,7 +220,8 @@ static void taken(struct work *w)
 
     if (s == NULL || s->shard == NULL) {
         /* What was read may be what it has left behind: no member, as if all were done. */
-        call_retry(c, SG_UNKNOWN, "some of it is done: ask again, what is taken back already folds");
+        call_retry(c, SG_UNKNOWN,
+                   "only some payments were reversed. Run the command again; no payment is reversed twice");
     } else if (r->v.view.err != SG_OK) { /* With the answer the call is gone, and r lies in it. */
         call_fail(c, r->v.view.err, "%s", r->v.view.why);
     } else if (r->next_count == 0) {
@@ -251,7 +253,7 @@ static void rows_confirmed(struct group_read *read, enum sg_err err)
     if (err == SG_OK && s != NULL && s->shard != NULL) {
         submit_next(c, s);
     } else {
-        call_retry(c, SG_NOTLEADER, "no majority of replicas answered its leader in time");
+        call_retry(c, SG_NOTLEADER, "the leader could not reach a quorum of replicas in time");
     }
 }
 
@@ -279,6 +281,6 @@ void verb_files_reverse(struct call *c, struct lane_slot *s)
     c->exec.read = (struct group_read){.done = rows_confirmed};
     enum sg_err err = group_read(shard_group(s->shard), &c->exec.read);
     if (err != SG_OK) {
-        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "its leader is busy or moved");
+        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the shard's leader is busy or has changed");
     }
 }

@@ -63,10 +63,9 @@ static void encode_failure(struct shard_read *f)
     struct reply r = {.err = v->err};
 
     (void)snprintf(text, sizeof text, "%s%s%s", v->why,
-                   v->err == SG_CORRUPT
-                       ? ": this replica has damaged data and does not serve it; ask another "
-                         "node or see the log of node "
-                       : "",
+                   v->err == SG_CORRUPT ? ". This replica has damaged data and will not serve it. Try "
+                                          "another node, or see the log of node "
+                                        : "",
                    v->err == SG_CORRUPT ? v->node : "");
     r.text = span_str(text);
     reply_encode(&r, &f->reply);
@@ -125,7 +124,7 @@ static bool has_left(struct call *c)
     if (c->verb->facts.where == VERB_AUDIT || (s != NULL && s->shard != NULL)) {
         return false;
     }
-    call_retry(c, SG_NOTLEADER, "its replica has gone from here meanwhile");
+    call_retry(c, SG_NOTLEADER, "the replica is no longer on this node");
     return true;
 }
 
@@ -198,8 +197,10 @@ static void read_when_flushed(struct task *t)
     if (status.applied_index >= c->exec.number || status.stopped || c->lane->leaving_stopped) {
         read_start(c, s);
     } else if (loop_now_ms(c->lane->loop) >= c->deadline_ms) {
-        call_fail(c, SG_UNAVAILABLE, "the store of node %s is slow: it does not show yet what was accepted",
-                  c->node->self->name);
+        call_fail(
+            c, SG_UNAVAILABLE,
+            "the store of node %s is slow, and does not show the latest accepted changes yet. Try again",
+            c->node->self->name);
     } else {
         loop_after(c->lane->loop, &c->task, READ_POLL_MS);
     }
@@ -213,7 +214,7 @@ static void read_confirmed(struct group_read *r, enum sg_err err)
     if (err == SG_OK && s != NULL && s->shard != NULL) {
         read_start(c, s);
     } else {
-        call_retry(c, SG_NOTLEADER, "leadership moved while a majority was asked");
+        call_retry(c, SG_NOTLEADER, "the leader changed during the quorum check");
     }
 }
 
@@ -229,9 +230,9 @@ void verb_read(struct call *c, struct lane_slot *s)
         c->exec.read = (struct group_read){.done = read_confirmed};
         enum sg_err err = group_read(shard_group(s->shard), &c->exec.read);
         if (err == SG_BUSY) {
-            call_fail(c, SG_BUSY, "%d questions wait for this shard already: try again later", READS_MAX);
+            call_fail(c, SG_BUSY, "%d reads are already waiting for this shard. Try again later", READS_MAX);
         } else if (err != SG_OK) {
-            call_retry(c, SG_NOTLEADER, "this node leads it no more");
+            call_retry(c, SG_NOTLEADER, "this node is no longer the leader");
         }
         return;
     }
@@ -249,7 +250,7 @@ static void trail_confirmed(struct group_read *r, enum sg_err err)
     if (err == SG_OK && c->node->audit.group != NULL) {
         read_start(c, NULL);
     } else {
-        call_retry(c, SG_NOTLEADER, "leadership moved while a majority was asked");
+        call_retry(c, SG_NOTLEADER, "the leader changed during the quorum check");
     }
 }
 
@@ -259,8 +260,8 @@ void verb_audit_read(struct call *c, struct lane_slot *slot)
     (void)slot;
     if (g == NULL) {
         call_fail(c, SG_UNAVAILABLE,
-                  "node %s has no audit trail yet: it begins when all nodes run a version that knows it "
-                  "('shardgate upgrade status')",
+                  "node %s has no audit trail yet. The trail starts once the cluster is upgraded to a "
+                  "version that supports it. See 'shardgate upgrade status'",
                   c->node->self->name);
         return;
     }
@@ -271,6 +272,7 @@ void verb_audit_read(struct call *c, struct lane_slot *slot)
     c->exec.read = (struct group_read){.done = trail_confirmed};
     enum sg_err err = group_read(g, &c->exec.read);
     if (err != SG_OK) {
-        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the audit trail's leader is busy or moved");
+        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER,
+                   "the audit trail's leader is busy or has changed");
     }
 }

@@ -54,13 +54,13 @@ static bool take_wanted(struct call *c, struct span name, struct steering_settin
         return false;
     }
     if (for_ms < 1 || for_ms > (uint64_t)STEERING_MAX_MS) {
-        call_fail(c, SG_INVALID, "ttl: it ends by itself, after 31 days at most");
+        call_fail(c, SG_INVALID, "ttl: must be more than 0 and at most 31 days");
         return false;
     }
     if (out->reason.n > REASON_SIZE_MAX || (out->reason.n == 0 && c->request.kind != REQUEST_PAUSE)) {
         call_fail(c, SG_INVALID,
-                  "%s needs a reason ('--reason TEXT', over HTTP 'reason') of up to %d characters: it stands "
-                  "in the status",
+                  "%s needs a reason (--reason TEXT, or 'reason' over HTTP) of at most %d characters, which "
+                  "is shown in status",
                   call_name(c), REASON_SIZE_MAX);
         return false;
     }
@@ -87,7 +87,7 @@ void verb_steer(struct call *c, struct lane_slot *slot)
                                     &c->exec.arena, &c->exec.plan, why, sizeof why)
             : SG_INVALID;
     if (name.n > NAME_SIZE_MAX) {
-        call_fail(c, err, "a node's name has at most %d characters", NAME_SIZE_MAX);
+        call_fail(c, err, "a node name must have at most %d characters", NAME_SIZE_MAX);
     } else if (err != SG_OK) {
         call_fail(c, err, "%s", why);
     } else if (c->exec.plan.changes_count == 0) {
@@ -104,7 +104,7 @@ static bool is_node_or_empty(struct call *c, struct span name)
     char text[NAME_SIZE_MAX + 1];
 
     if (name.n > 0 && node_founder_named(c->node, name) == NULL) {
-        call_fail(c, SG_NOTFOUND, "there is no node %s: 'shardgate nodes list' shows them",
+        call_fail(c, SG_NOTFOUND, "node %s not found. See 'shardgate nodes list'",
                   span_cstr(name, text, sizeof text));
         return false;
     }
@@ -120,7 +120,7 @@ void verb_prefer(struct call *c, struct lane_slot *slot)
     (void)slot;
     arena_reset(&c->exec.arena); /* It may be tried many times. */
     if (s == NULL) {
-        call_fail(c, SG_NOTFOUND, "no shard has this routing number: 'shardgate shards list' shows them");
+        call_fail(c, SG_NOTFOUND, "no shard has this routing number. See 'shardgate shards list'");
         return;
     }
     const uint8_t *comma = to.n > 0 ? memchr(to.p, ',', to.n) : NULL;
@@ -136,7 +136,7 @@ void verb_prefer(struct call *c, struct lane_slot *slot)
         to.n > 0 ? catalog_plan(c->node->model, &wanted, &c->exec.arena, &c->exec.plan, why, sizeof why)
                  : SG_INVALID;
     if (to.n == 0) {
-        call_fail(c, err, "a node, two with a comma between them, or none is expected");
+        call_fail(c, err, "give one node, two nodes separated by a comma, or none");
     } else if (err != SG_OK) {
         call_fail(c, err, "%s", why);
     } else {
@@ -175,36 +175,37 @@ static void add_steering(const struct node *n, struct symptoms *list)
     for (size_t i = 0; i < m->drains_count; i++) {
         char node[NAME_SIZE_MAX + 1];
         (void)span_cstr(m->drains[i].name, node, sizeof node);
-        steering_text(&m->drains[i], "is drained", what, sizeof what);
-        (void)snprintf(text, sizeof text, "%s: 'shardgate nodes undrain %s' ends it", what, node);
+        steering_text(&m->drains[i], "the node is drained", what, sizeof what);
+        (void)snprintf(text, sizeof text, "%s. To end the drain, run 'shardgate nodes undrain %s'", what,
+                       node);
         add_row(list, "drain", node, text);
     }
     for (size_t i = 0; i < m->pins_count; i++) {
         char aba[NAME_SIZE_MAX + 1];
         char to[2 * NAME_SIZE_MAX];
-        (void)snprintf(to, sizeof to, "is pinned to %.*s", (int)m->pins[i].to.n,
+        (void)snprintf(to, sizeof to, "the leader is pinned to %.*s", (int)m->pins[i].to.n,
                        (const char *)m->pins[i].to.p);
         steering_text(&m->pins[i], to, what, sizeof what);
         (void)span_cstr(m->pins[i].name, aba, sizeof aba);
-        (void)snprintf(text, sizeof text, "%s: 'shardgate shards unpin %s' ends it", what, aba);
+        (void)snprintf(text, sizeof text, "%s. To remove the pin, run 'shardgate shards unpin %s'", what,
+                       aba);
         add_row(list, "pin", aba, text);
     }
     if (m->pause.made_ms != 0) {
-        steering_text(&m->pause, "leaders do not go back to preferred nodes by themselves", what,
-                      sizeof what);
-        (void)snprintf(text, sizeof text, "%s: 'shardgate resume' ends it", what);
+        steering_text(&m->pause, "automatic leader moves are paused", what, sizeof what);
+        (void)snprintf(text, sizeof text, "%s. To resume them, run 'shardgate resume'", what);
         add_row(list, "pause", n->cluster, text);
     }
 }
 
 static void add_slow(const struct node *n, struct symptoms *list)
 {
-    char text[256];
+    char text[256 + NAME_SIZE_MAX];
     if (atomic_load(&n->board.slow_lanes) != 0) {
         (void)snprintf(
             text, sizeof text,
-            "its disk or a loop took %llu ms again and again: it gives leadership away and gets none until "
-            "it has been well for a minute; look at the disk ('shardgate nodes show %s')",
+            "disk writes or loop turns repeatedly took %llu ms. The node hands off leadership until it has "
+            "been healthy for a minute. Check its disk with 'shardgate nodes show %s'",
             (unsigned long long)atomic_load(&n->board.took_ms), n->self->name);
         add_row(list, "slow", n->self->name, text);
     }

@@ -50,11 +50,11 @@ static void submit_done(struct shard_submit *submit, enum sg_err err, const stru
 
     if (err == SG_BUSY && !c->started &&
         disk_is_full(c)) { /* Who comes again is served once there is room. */
-        call_fail(
-            c, SG_BUSY,
-            "the disk of node %s, which leads this shard, is nearly full: nothing was accepted; free space "
-            "there or move leadership ('shardgate leader transfer')",
-            c->node->self->name);
+        char aba[ABA_TEXT_SIZE];
+        call_fail(c, SG_BUSY,
+                  "nothing was accepted: the disk of the shard's leader, node %s, is nearly full. Free some "
+                  "space, or run 'shardgate leader transfer %s'",
+                  c->node->self->name, aba_text(c->request.routing_number, aba));
         return;
     }
     if (err != SG_OK) {
@@ -91,7 +91,7 @@ void verb_submit(struct call *c, struct lane_slot *s)
     c->exec.number = s->group;
     c->exec.submitted_us = loop_turn_us(c->lane->loop);
     if (c->exec.submit.transfers_count == 0) {
-        call_fail(c, SG_INVALID, "the request holds no transfer");
+        call_fail(c, SG_INVALID, "the request contains no payments");
         return;
     }
     if (!dishonor_refuses(c)) {

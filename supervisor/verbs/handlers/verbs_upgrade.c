@@ -51,11 +51,12 @@ static void proposed(struct proposal *p, enum sg_err err)
     struct catalog_result r;
 
     if (err == SG_OK && catalog_result_decode(p->result, &c->exec.arena, &r) != SG_OK) {
-        call_fail(c, SG_UNKNOWN, "the catalog's answer could not be read: see 'shardgate upgrade status'");
+        call_fail(c, SG_UNKNOWN,
+                  "cannot read the catalog's response. Check the result with 'shardgate upgrade status'");
     } else if (err != SG_OK) {
         call_retry(c, err == SG_STOPPED ? SG_UNKNOWN : err, sg_err_text(err));
     } else if (r.err == SG_CONFLICT) {
-        call_retry(c, SG_UNAVAILABLE, "the configuration was changed by somebody else at the same time");
+        call_retry(c, SG_UNAVAILABLE, "another request changed the configuration at the same time");
     } else if (r.err != SG_OK) {
         char reason[512];
         call_fail(c, r.err, "%s", span_cstr(r.reason, reason, sizeof reason));
