@@ -40,10 +40,10 @@ def verb_lines(verb):
 
 def page(tool):
     yield f'.TH SHARDGATE 1 "" "shardgate {tool["version"]}" "Shardgate"'
-    yield ".SH NAME\nshardgate \\- the tool of the replicated gateway for ACH payments"
+    yield ".SH NAME\nshardgate \\- command-line client of the replicated gateway for ACH payments"
     yield ".SH SYNOPSIS\n.B shardgate\n.I VERB\n.RI [ options ]"
-    yield (".SH DESCRIPTION\nAny node of a cluster answers: the tool finds the leader, and takes the next node when one fails. "
-           "\\fBshardgate help\\fR \\fIVERB\\fR tells of one verb alone.")
+    yield (".SH DESCRIPTION\nAny node of a cluster answers. The command finds the leader, and tries another node if one fails. "
+           "\\fBshardgate help\\fR \\fIVERB\\fR describes one verb.")
     yield ".SH VERBS"
     for verb in tool["verbs"]:
         yield from verb_lines(verb)
@@ -55,11 +55,11 @@ def page(tool):
     for status, meaning in enumerate(tool["statuses"]):
         yield tagged(str(status), meaning)
     yield ".SH ENVIRONMENT"
-    yield tagged("\\fBSHARDGATE_CONNECT\\fR", "nodes of the cluster, as --connect names them")
-    yield tagged("\\fBSHARDGATE_CONFIG\\fR", "the tool's configuration, in place of that in the home directory")
-    yield tagged("\\fBSHARDGATE_CLUSTER\\fR", "which of the configured clusters is meant")
+    yield tagged("\\fBSHARDGATE_CONNECT\\fR", "node addresses, in the format of --connect")
+    yield tagged("\\fBSHARDGATE_CONFIG\\fR", "the configuration file to use instead of the one in the home directory")
+    yield tagged("\\fBSHARDGATE_CLUSTER\\fR", "the configured cluster to use")
     yield ".SH FILES"
-    yield tagged("\\fI~/.config/shardgate/config.yaml\\fR", "clusters: addresses, and the certificate to show them")
+    yield tagged("\\fI~/.config/shardgate/config.yaml\\fR", "each cluster's addresses and client certificate")
     yield ".SH SEE ALSO\n.BR shardgated (8)"
 
 
