@@ -5,7 +5,7 @@ node: n2
 data_dir: var/n2
 peer: tcp://127.0.0.1:7420
 client: tcp://127.0.0.1:7421
-nodes: # The founding members, the same on every node.
+nodes: # The initial members, the same on every node.
   n1: {peer: tcp://127.0.0.1:7410, client: tcp://127.0.0.1:7411}
   n2: {peer: tcp://127.0.0.1:7420, client: tcp://127.0.0.1:7421}
   n3: {peer: tcp://127.0.0.1:7430, client: tcp://127.0.0.1:7431}
