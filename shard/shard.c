@@ -6,6 +6,7 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
+#include "shard/ach/calendar/deadline.h"
 #include "shard/duties.h"
 #include "shard/replica/auditor.h"
 #include "shard/replica/keeper.h"
@@ -122,7 +123,8 @@ static void machine_helps(void *impl, uint64_t node)
         return;
     }
     (void)snprintf(text, sizeof text,
-                   "the replica on %s had wrong rows and gets the leader's: look at that node's disk and log",
+                   "the replica on %s had diverged, and is being rebuilt from the leader. Check that node's "
+                   "disk and log",
                    s->options.name_of(s->options.impl, node));
     duty_alert(&s->duties.env, 0, text);
 }
@@ -268,9 +270,10 @@ enum sg_err shard_open(const struct shard_options *options, struct shard **out, 
 {
     CHECK(options->group.id > 0 && options->group.id <= UINT32_MAX);
     if (strlen(options->cluster) > NAME_SIZE_MAX || strchr(options->cluster, '/') != NULL) {
-        (void)snprintf(why, why_size,
-                       "the cluster's name %s can't be part of a file name: no slash, at most %d characters",
-                       options->cluster, NAME_SIZE_MAX);
+        (void)snprintf(
+            why, why_size,
+            "the cluster name %s cannot be part of a file name. Use at most %d characters and no slash",
+            options->cluster, NAME_SIZE_MAX);
         if (options->group.stored != NULL) {
             group_stored_free(options->group.stored);
         }
@@ -535,7 +538,8 @@ void shard_command(struct shard *s, struct shard_command *c)
     uint32_t level = level_of(&c->command);
     if (e->level < level) {
         (void)snprintf(c->why, sizeof c->why,
-                       "this needs level %u and the shard stands at level %u: 'shardgate upgrade status'",
+                       "this command needs format version %u, but the shard is at format version %u. Run "
+                       "'shardgate upgrade status'",
                        level, e->level);
         refuse(s, c, SG_REFUSED);
         return;
@@ -620,14 +624,14 @@ bool shard_is_near_cutoff(struct shard *s, char *why, size_t why_size)
     const struct duty_settings *settings = d->env.settings;
     uint64_t file = uploads_under_way(&d->uploads);
     char name[WINDOW_NAME_SIZE_MAX + 1];
-    char close[TIME_TEXT_SIZE];
+    char close[DEADLINE_TEXT_SIZE];
 
     if (file != 0) {
-        (void)snprintf(why, why_size, "file %" PRIu64 " is on its way to the bank", file);
+        (void)snprintf(why, why_size, "file %" PRIu64 " is being uploaded", file);
         return true;
     }
     if (sealing_is_under_way(&d->sealing)) {
-        (void)snprintf(why, why_size, "the file of a closed window is being made");
+        (void)snprintf(why, why_size, "the file of a closed window is being built");
         return true;
     }
     if (!d->env.is_ready || settings == NULL || !d->windows.has_next ||
@@ -636,7 +640,7 @@ bool shard_is_near_cutoff(struct shard *s, char *why, size_t why_size)
     }
     (void)snprintf(why, why_size, "window %s closes at %s",
                    span_cstr(settings->s.shard.windows[d->windows.next.window].name, name, sizeof name),
-                   time_text(d->windows.next.close_ms, close));
+                   deadline_text(settings->zone, d->windows.next.close_ms, duty_now_ms(&d->env), close));
     return true;
 }
 

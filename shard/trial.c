@@ -215,7 +215,7 @@ enum sg_err trial_submit(struct trial *t, const struct transfer *transfer, char 
     uint8_t print[RECEIVER_SIZE];
     struct rejection rejection;
     if (transfer_original(transfer).n > 0) {
-        (void)snprintf(why, why_size, "%s: only a cluster has the transfer that is meant",
+        (void)snprintf(why, why_size, "%s: the original payment can be looked up only in a running cluster",
                        transfer_original_key(transfer));
         return SG_INVALID;
     }
@@ -293,8 +293,9 @@ static enum sg_err tell_misfits(const struct sealing_job *j, char *why, size_t w
     char text[REASON_SIZE_MAX + 1];
     enum sg_err err = command_decode(span_bytes(&j->command), &a, &c);
     CHECK(err == SG_OK); /* Encoded just now. */
-    (void)snprintf(why, why_size, "no file can be made with %zu of them; payment %llu: %s", j->misfits_count,
-                   (unsigned long long)c.quarantine.misfits[0].seq,
+    (void)snprintf(why, why_size,
+                   "%zu of the payments cannot be put into a file, starting with payment %llu: %s",
+                   j->misfits_count, (unsigned long long)c.quarantine.misfits[0].seq,
                    span_cstr(c.quarantine.misfits[0].why, text, sizeof text));
     arena_release(&a);
     return SG_INVALID;

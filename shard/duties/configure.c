@@ -37,7 +37,7 @@ void configure_stop(struct configure *c)
 static void refused(struct configure *c, const struct command_result *result)
 {
     char reason[160], text[256];
-    (void)snprintf(text, sizeof text, "settings version %llu refused: %s",
+    (void)snprintf(text, sizeof text, "cannot apply settings version %llu: %s",
                    (unsigned long long)c->proposed_version, span_cstr(result->reason, reason, sizeof reason));
     c->refused_version = c->proposed_version;
     duty_alert(c->env, 0, text);

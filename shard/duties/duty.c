@@ -31,10 +31,11 @@ bool duty_clock_serves(const struct duty_env *e, const char **why)
 {
     enum duty_clock clock = compared(e).verdict;
     *why = !duty_time_is_sane(loop_wall_ms(e->loop))
-               ? "the leader's clock reads no sensible day: set it right"
-           : clock == DUTY_CLOCK_OFF     ? "the leader's clock is not that of the others: set it right"
-           : clock == DUTY_CLOCK_UNKNOWN ? "the other nodes' clocks are not known yet: wait a second"
-                                         : NULL;
+               ? "the leader's clock shows an implausible date. Correct it"
+           : clock == DUTY_CLOCK_OFF ? "the leader's clock differs from the other nodes' clocks. Correct it"
+           : clock == DUTY_CLOCK_UNKNOWN
+               ? "the leader has not compared its clock with the other nodes yet. Wait a second"
+               : NULL;
     return *why == NULL;
 }
 

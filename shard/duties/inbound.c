@@ -251,10 +251,9 @@ static void listed(struct bank_request *r)
     }
     if (r->is_cut && !x->owner->is_cut_told) {
         x->owner->is_cut_told = true;
-        duty_alert(
-            x->owner->env, 0,
-            "an inbound directory of the bank holds more files than are looked at: have old ones removed, or "
-            "set its 'after' to delete or move");
+        duty_alert(x->owner->env, 0,
+                   "an inbound directory at the bank has more files than one poll reads. Have old files "
+                   "removed, or set the directory's 'after' to delete or move");
     }
     x->has_more = r->has_more && !FAULT_BUG("first-page-only");
     x->names = r->names;
@@ -320,9 +319,9 @@ static void look_at_rows(struct inbound *k)
             errand_finish(x);
         } else {
             errand_fail(x, row.number,
-                        row.dir.n == 0
-                            ? "not all of it came: bring it again with 'inbound put'"
-                            : "not all of it came within an hour: it is fetched anew when the bank has it");
+                        row.dir.n == 0 ? "the file is incomplete. Load it again with 'shardgate inbound put'"
+                                       : "the download did not finish within an hour. It starts again when "
+                                         "the bank has the file");
         }
     }
     arena_release(&a);

@@ -88,8 +88,7 @@ void errand_end(struct inbound_errand *x, const char *why, uint64_t next_ms)
     }
     if (*failures == UPLOAD_ALERT_TRIES) { /* What nobody can read may be returns. */
         char text[BANK_TEXT_SIZE + 96];
-        (void)snprintf(text, sizeof text,
-                       "what the bank has for us can't be fetched, or not be taken away there: %s", why);
+        (void)snprintf(text, sizeof text, "cannot download or remove inbound files at the bank: %s", why);
         duty_alert(k->env, 0, text);
     }
     errand_leave(x, next_ms);

@@ -10,7 +10,7 @@ CHECK_STATIC(BANK_PART_MAX_BYTES % INBOUND_PIECE_BYTES == 0, "a part is whole pi
 
 #define CONTROL_CHARS 55 /* Of a file control record, before the blanks at its end. */
 
-#define CHANGED "the bank changed it while it was read: it is fetched anew when it is still"
+#define CHANGED "the bank changed the file during the download. It is downloaded again when it stops changing"
 
 enum sg_err inbound_pack(const struct duty_env *e, struct command *c, struct bytes *out)
 {
@@ -38,13 +38,15 @@ void errand_watch(struct inbound_errand *x)
     }
     if (x->size_bytes > INBOUND_SIZE_MAX_BYTES) {
         (void)snprintf(reason, sizeof reason,
-                       "it has %" PRIu64 " MiB, and at most %u are taken: ask the bank for parts",
+                       "its size is %" PRIu64 " MiB, and the limit is %u MiB. Ask the bank to split it",
                        x->size_bytes >> 20, INBOUND_SIZE_MAX_BYTES >> 20);
         errand_fail(x, 0, reason);
     } else if (x->size_bytes > 0 && (!w->is_half || is_late)) {
         errand_fetch(x);
     } else if (x->size_bytes == 0 && is_late) {
-        errand_fail(x, 0, "it is empty: ask the bank; it is fetched by itself when there is something in it");
+        errand_fail(
+            x, 0,
+            "the file is empty. Ask the bank about it. It is downloaded automatically once it has content");
     } else {
         errand_next(x);
     }
@@ -135,7 +137,7 @@ static void compare_done(struct work *w)
     }
     if (x->err == SG_CONFLICT) {
         errand_fail(x, x->number,
-                    x->dir == INBOUND_BY_HAND ? "its bytes are not what their SHA-256 says" : CHANGED);
+                    x->dir == INBOUND_BY_HAND ? "its content does not match its SHA-256" : CHANGED);
     } else if (x->err != SG_OK) {
         duty_judge(x->owner->env, x->err, "an inbound file");
         errand_put_off(x, sg_err_text(x->err));
@@ -306,10 +308,9 @@ static void hashed(struct inbound_errand *x)
         w->is_half = true; /* It is not read again at each look. */
     }
     if (w != NULL && errand_still_ms(x, w) >= INBOUND_WAIT_MS) {
-        errand_fail(
-            x, 0,
-            "it ends in the middle, without its control record: ask the bank for the rest, or have it "
-            "taken as it is with 'inbound retry'");
+        errand_fail(x, 0,
+                    "the file ends without its file control record. Ask the bank for the rest, or process it "
+                    "as it is with 'shardgate inbound retry'");
     } else {
         errand_next(x);
     }

@@ -139,7 +139,7 @@ static void read_done(struct work *w)
         return;
     }
     if (x->err == SG_NOTFOUND) {
-        end_packed(x, "its bytes are gone: bring the file again");
+        end_packed(x, "its content is no longer stored. Load the file again with 'shardgate inbound put'");
         return;
     }
     if (x->err != SG_OK) {
@@ -171,7 +171,8 @@ void errand_unpack(struct inbound_errand *x, const struct inbound_row *packed)
     if (packed->size_bytes > INBOUND_PACKED_MAX_BYTES) {
         char why[REASON_SIZE_MAX];
         (void)snprintf(why, sizeof why,
-                       "it has %" PRIu64 " MiB, and at most %u are unpacked: ask the bank for parts",
+                       "its size is %" PRIu64
+                       " MiB, and the limit for unpacking is %u MiB. Ask the bank to split it",
                        packed->size_bytes >> 20, INBOUND_PACKED_MAX_BYTES >> 20);
         end_packed(x, why);
         return;

@@ -127,7 +127,7 @@ bool judge_refuses(struct submitter *q, struct transfer *t, struct arena *texts,
     struct rejection r;
     rejection_init(&r);
     if (t->cipher.n > 0) {
-        rejection_add(&r, FIELD_CIPHER, "cipher: what is encrypted is so by the nodes alone");
+        rejection_add(&r, FIELD_CIPHER, "cipher: only nodes may set this field");
     } else if (reversal_complete(q->env, t, texts, &r) == SG_OK &&
                (transfer_admit(&q->env->settings->s, t, today_for(q->env, t), &r) ||
                 !rejection_has(&r, FIELD_RDFI))) {

@@ -58,7 +58,7 @@ bool file_try(struct file_try *t, const struct ach_entry *entries, size_t count)
         return fail(t, "reading the built file back", "the parser's totals differ from the builder's");
     }
     return is_in_balance(t, &found, entries, count) ||
-           fail(t, "reading the built file back", "the totals differ from the transfers'");
+           fail(t, "reading the built file back", "the file's totals do not match its payments");
 }
 
 /* --- Which rule, and which field --------------------------------------------------------- */

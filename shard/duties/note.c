@@ -198,16 +198,16 @@ void note_participant(const struct submitter *q, const struct transfer *t, struc
     }
     struct participant p = e->participant(e->names_impl, s->file, t->rdfi);
     if (p.state == PARTICIPANT_MOVED) {
-        r->note =
-            span_str(arena_printf(a,
-                                  "rdfi: this bank has the routing number %s now, says the Federal Reserve's "
-                                  "directory: use that one",
-                                  aba_text(p.now, now)));
+        r->note = span_str(arena_printf(
+            a,
+            "rdfi: the Federal Reserve's directory lists %s as this bank's new routing number. Use that one",
+            aba_text(p.now, now)));
     }
     if (p.state != PARTICIPANT_ABSENT) {
         return;
     }
-    static const char absent[] = "rdfi: the Federal Reserve's directory of ACH participants does not have it";
+    static const char absent[] =
+        "rdfi: this routing number is not in the Federal Reserve's directory of ACH participants";
     /* A NACHA file is taken as a whole, and who judged it has not seen this directory. */
     if (s->unknown == RDFI_REFUSE && !transfer_is_answer(t) && !ach_intake_is_payment(t->id)) {
         rejection_add(out, FIELD_RDFI, "%s (rdfi_directory)", absent);
@@ -234,10 +234,10 @@ const char *note_crowd(const struct submitter *q)
         return "";
     }
     if (modifier == 0) {
-        return "today's file ID modifiers are used up: it goes into a file of another day";
+        return "today's file ID modifiers are used up, so the payment goes into a later day's file";
     }
     return counters.pending_count - counters.held.count > ach_day_entries_max(d->s.shard.max_lines)
-               ? "more is pending than one day's files hold: some of it goes out another day "
+               ? "more payments are pending than one day's files can hold, so some go out on a later day "
                  "(limits.max_lines)"
                : "";
 }
@@ -260,14 +260,14 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
     }
     if (earlier != 0) {
         (void)snprintf(twin, sizeof twin,
-                       "perhaps a duplicate: originator, receiver, amount and day are those of a transfer "
-                       "accepted at log "
-                       "index %llu",
+                       "possible duplicate: a payment accepted at log index %llu has the same originator, "
+                       "receiver, amount and date",
                        (unsigned long long)earlier);
     }
     const char *const parts[] = {
-        (notes & NOTE_BLANKS) != 0 ? "blanks were removed from the account" : "",
-        (notes & NOTE_NO_MONEY) != 0 ? "the amount is 0: it tells the addenda and moves no money" : "",
+        (notes & NOTE_BLANKS) != 0 ? "spaces were removed from the account number" : "",
+        (notes & NOTE_NO_MONEY) != 0 ? "the amount is 0, so the entry carries its addenda and moves no money"
+                                     : "",
         (notes & NOTE_STALE) != 0 && r->outcome == OUTCOME_ACCEPTED
             ? "effective_date is more than a week in the past, so it gets the next possible date"
             : "",
@@ -281,10 +281,11 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
             : "",
         (notes & NOTE_PURCHASE_MISUSED) != 0 ? "the description PURCHASE is for debits, and this is a credit"
                                              : "",
-        (notes & NOTE_OVER_MAX) != 0 ? "over limits.same_day_max_cents: it settles on the next banking day"
-                                     : "",
+        (notes & NOTE_OVER_MAX) != 0
+            ? "the amount is over limits.same_day_max_cents, so it settles on the next banking day"
+            : "",
         (notes & NOTE_SAME_DAY_LATE) != 0 && !r->held
-            ? "it is too late for the same day: it is dated the next banking day"
+            ? "the same-day deadline has passed, so it is dated the next banking day"
             : "",
         r->outcome == OUTCOME_ACCEPTED && !r->held ? crowd : "",
         twin,

@@ -52,7 +52,8 @@ static int64_t tell(struct overdue *o, const struct owed *list, size_t count, in
         }
         if (!is_told(&o->told, w)) {
             char text[OWED_TEXT_SIZE];
-            duty_alert(o->env, w->file, owed_text(w, text));
+            const struct zone *zone = o->env->settings != NULL ? o->env->settings->zone : NULL;
+            duty_alert(o->env, w->file, owed_sentence(w, zone, now_ms, text));
         }
         struct overdue_told t = {.file = w->file, .is_unconfirmed = w->is_unconfirmed, .window = w->window};
         bytes_append(&told, &t, sizeof t);

@@ -62,7 +62,7 @@ static void judge(struct recount *c, const char *why)
     if (why[0] == '\0') {
         c->good_index = c->begun_index;
     } else if (c->trouble[0] == '\0') {
-        (void)snprintf(text, sizeof text, "the ledger does not add up: %s", why);
+        (void)snprintf(text, sizeof text, "the ledger does not balance: %s", why);
         LOG(LEDGER_DIFFERS, &scope, "why=%s", LOG_TEXT(why));
         duty_alert(c->env, 0, text);
     }

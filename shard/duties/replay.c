@@ -106,14 +106,14 @@ bool replay_review(struct duty_env *e, struct transfer *t, struct arena *texts, 
         rejection_add(&r, FIELD_ID, REASON_ID_USED);
         if (!span_eq(filled.originator, first.originator)) {
             rejection_add(&r, FIELD_ORIGINATOR,
-                          "originator: the id belongs to a payment of another originator");
+                          "originator: the ID belongs to a payment of another originator");
         }
         answer->more_errors = arena_dup(texts, rejection_more(&r));
         answer->reason = span_str(arena_printf(
             texts,
             REASON_ID_USED
             "with other content: the payment accepted at log index %" PRIu64
-            " has the status %s, and differs in %s. If this is another payment, give it an id of its own",
+            " has the status %s, and differs in %s. If this is another payment, give it its own ID",
             row.index, payment_status_name(report.status), names));
     } else if (err == SG_OK) {
         t->metadata = arena_dup(texts, first.metadata);

@@ -104,7 +104,7 @@ static void on_decided(void *owner, enum sg_err err, const struct command_result
     struct log_scope scope = duty_scope(s->env);
     s->has_failed = false;
     s->refusals++;
-    LOG(SCREENING_RETRY, &scope, "why=%s tries=%u", LOG_TEXT("the decisions could not be noted"),
+    LOG(SCREENING_RETRY, &scope, "why=%s tries=%u", LOG_TEXT("the screening decisions could not be stored"),
         s->refusals);
     loop_after(s->env->loop, &s->timer, duty_backoff_ms(s->env, s->refusals));
 }
@@ -130,11 +130,10 @@ static void decide_late(struct screening *s, const struct screening_job *j, cons
                                                    [SCREENING_REFUSE] = SCREEN_REFUSE};
     const struct screening_settings *set = &j->settings->s.shard.screening;
     if (set->way.url.n == 0) {
-        decide(s, &t->transfer, SCREEN_HOLD, "payments are not screened any more: a person must decide",
-               false);
+        decide(s, &t->transfer, SCREEN_HOLD, "screening was turned off, so an operator must decide", false);
     } else {
         decide(s, &t->transfer, verdicts[set->otherwise],
-               "who screens payments gave no answer before its deadline", true);
+               "the screening service did not answer before its deadline", true);
     }
 }
 
@@ -145,7 +144,7 @@ static const char *reason_of(const struct post_question *q)
 {
     return q->reason[0] != '\0' && strcmp(q->reason, HELD_FOR_SCREENING) != 0
                ? q->reason
-               : "by the program that screens payments";
+               : "decided by the screening service";
 }
 
 static void on_reported(void *owner, enum sg_err err, const struct command_result *result)
@@ -191,7 +190,7 @@ static void on_answer(struct post *p)
             report_outage(s, j, p->text);
         }
     } else if (answered < p->questions_count) {
-        fail(s, "it said nothing of some payments");
+        fail(s, "the screening service's answer omitted some payments");
     } else {
         s->tries = 0;
         s->is_reported = false;

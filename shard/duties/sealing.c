@@ -107,8 +107,8 @@ static void retry_later(struct sealing *s, const char *why)
 static void park(struct sealing *s, const struct window_id *id, const char *why)
 {
     char day[DAY_TEXT_SIZE], text[384];
-    (void)snprintf(text, sizeof text, "window %s of %s can't be sealed: %s", id->name, day_text(id->day, day),
-                   why);
+    (void)snprintf(text, sizeof text, "cannot build the files of window %s of %s: %s", id->name,
+                   day_text(id->day, day), why);
     if (s->parked_count < SEALING_PARKED_MAX) {
         if (s->parked_count == s->parked_cap) {
             s->parked_cap = s->parked_cap == 0 ? 8 : s->parked_cap * 2;
@@ -133,10 +133,10 @@ static void tell_unfit(struct sealing *s, const struct sealing_job *j)
         return;
     }
     (void)snprintf(text, sizeof text,
-                   "window %s of %s leaves %llu due transfers behind, they wait for other settings or a "
-                   "cancel; the first: %s",
+                   "window %s of %s left %llu due payment%s behind, waiting for a settings change or a "
+                   "cancellation. First cause: %s",
                    j->window.name, day_text(j->window.day, day), (unsigned long long)j->walk.unfit_count,
-                   j->walk.why);
+                   j->walk.unfit_count == 1 ? "" : "s", j->walk.why);
     duty_alert(s->env, 0, text);
 }
 
@@ -149,11 +149,10 @@ static void tell_clock(struct sealing *s, const struct sealing_job *j)
         return;
     }
     s->is_clock_told = true;
-    (void)snprintf(
-        text, sizeof text,
-        "the clock of %s reads %s, but the shard's log has got as far as %s: its files are dated by the "
-        "log; set the clocks right",
-        s->env->node_name, time_text(j->now_ms, now), time_text(j->time_ms, time));
+    (void)snprintf(text, sizeof text,
+                   "the clock of %s shows %s, but the shard's log has reached %s. Files are dated by the "
+                   "log. Correct the clocks",
+                   s->env->node_name, time_text(j->now_ms, now), time_text(j->time_ms, time));
     duty_alert(s->env, 0, text);
 }
 
@@ -164,7 +163,7 @@ static void wait_for_day(struct sealing *s, struct day creation_day)
         char day[DAY_TEXT_SIZE], text[160];
         s->used_up_day = creation_day;
         (void)snprintf(text, sizeof text,
-                       "all %d file ID modifiers of %s are used: further files wait for the next day",
+                       "all %d file ID modifiers of %s are used, so further files wait for the next day",
                        FILE_MODIFIERS, day_text(creation_day, day));
         duty_alert(s->env, 0, text);
     }
@@ -222,7 +221,8 @@ static void on_applied(void *owner, enum sg_err err, const struct command_result
     }
     /* A file that is sealed in steps may still be found wrong, and not for the first time. */
     s->tries = s->is_of_file ? s->tries : 0;
-    duty_wake(s->env, DUTY_SEALING | DUTY_UPLOADS);
+    /* When a window is done, the next one may turn out to be overdue (state_owed()). */
+    duty_wake(s->env, DUTY_SEALING | DUTY_UPLOADS | (s->is_of_file ? 0 : DUTY_OVERDUE));
 }
 
 /* Behind the last one the rows are read. false: the log has no room for it. */

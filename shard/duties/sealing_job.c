@@ -241,11 +241,11 @@ static void encode_quarantine(struct draft *d, struct command_misfit *misfits, s
     }
     j->misfits_count = count;
     j->outcome = SEALING_QUARANTINE;
-    (void)snprintf(
-        j->why, sizeof j->why,
-        "%zu accepted payments are set aside, as no file can be made with them; the others go: 'shardgate "
-        "transfers list %s --state quarantined' says why",
-        count, aba_text((struct aba){(uint32_t)j->group}, aba));
+    (void)snprintf(j->why, sizeof j->why,
+                   "%zu accepted %s quarantined, and cannot be put into a file. The others are sent. To see "
+                   "why, run 'shardgate transfers list %s --state quarantined'",
+                   count, count == 1 ? "payment is" : "payments are",
+                   aba_text((struct aba){(uint32_t)j->group}, aba));
 }
 
 /* A file of the first d->count entries could not be made. */
@@ -257,12 +257,12 @@ static void find_misfits(struct draft *d)
                        ? 0
                        : misfits_find(&d->file, d->entries, d->count, d->arena, &misfits);
     if (d->file.err != SG_INVALID) {
-        set_error(j, d->file.err, "the file's transfers");
+        set_error(j, d->file.err, "the file's payments");
     } else if (count > 0) {
         encode_quarantine(d, misfits, count);
         d->count = 0;
     } else {
-        set_broken(j, "no payment is to blame", d->file.why);
+        set_broken(j, "no single payment is the cause", d->file.why);
     }
 }
 
@@ -286,10 +286,10 @@ static void seal(struct draft *d)
         struct command_misfit first = {
             .seq = d->entries[0].seq,
             .rule = span_str(ach_rule_name(ACH_RULE_PAYMENT)),
-            .why =
-                span_str("alone it is more than a file holds by limits.max_lines and limits.max_file_cents")};
+            .why = span_str(
+                "the payment alone exceeds a file's limits (limits.max_lines and limits.max_file_cents)")};
         if (j->level < LEVEL_QUARANTINE) {
-            set_broken(j, "splitting into files", "the first transfer fits no file under the shard's limits");
+            set_broken(j, "splitting into files", "the first payment alone exceeds the shard's file limits");
         } else {
             encode_quarantine(d, &first, 1);
         }
@@ -414,7 +414,7 @@ static void work_on_window(struct sealing_job *j, struct rows *rows, struct aren
     err = gather(&d);
     size_t found = d.count;
     if (err != SG_OK) {
-        set_error(j, err, "the window's members");
+        set_error(j, err, "the window's payments");
     } else if (found > 0) {
         seal(&d);
         walk_back(&d, found);

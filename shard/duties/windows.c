@@ -224,7 +224,7 @@ static void retry_later(struct windows *w, const char *what, const char *why)
     LOG(WINDOW_RETRY, &scope, "what=%s why=%s tries=%u", what, LOG_TEXT(why), w->tries);
     if (w->tries == WINDOW_ALERT_TRIES) {
         char text[320];
-        (void)snprintf(text, sizeof text, "windows can't be closed at their time: %s", why);
+        (void)snprintf(text, sizeof text, "cannot close windows at their cutoff: %s", why);
         duty_alert(w->env, 0, text);
     }
     loop_after(w->env->loop, &w->timer, duty_backoff_ms(w->env, w->tries));
@@ -419,8 +419,8 @@ static void tell_unsure(struct windows *w)
     if (duty_clock_is_unsure(w->env) && !w->is_clock_told) {
         w->is_clock_told = true;
         duty_alert(w->env, 0,
-                   "the clocks of the nodes differ and no majority says which is right: windows close by the "
-                   "later one; set the clocks right");
+                   "the nodes' clocks differ, and no majority agrees on the time. Windows close by the later "
+                   "clock. Correct the clocks");
     }
 }
 
@@ -441,7 +441,7 @@ void windows_look(struct windows *w)
     }
     if (!has_zone) {
         if (w->env->settings != NULL) {
-            retry_later(w, "zone", "this node does not know the time zone of the settings");
+            retry_later(w, "zone", "this node does not know the shard's time zone");
         }
         return;
     }
@@ -507,7 +507,7 @@ enum sg_err windows_manual(struct windows *w, struct command *c, char *why, size
 {
     const struct duty_settings *d = w->env->settings;
     if (d == NULL || d->zone == NULL) {
-        (void)snprintf(why, why_size, "the shard has no settings yet: apply a configuration, then try again");
+        (void)snprintf(why, why_size, "the shard has no settings yet. Apply a configuration, then try again");
         return SG_UNAVAILABLE;
     }
     const char *wrong;
@@ -526,16 +526,16 @@ enum sg_err windows_manual(struct windows *w, struct command *c, char *why, size
         enum sg_err err = name_manual(w, &c->close.window);
         if (err != SG_OK) {
             duty_judge(w->env, err, kv_damage());
-            (void)snprintf(why, why_size, "the shard's windows can't be read: %s", sg_err_text(err));
+            (void)snprintf(why, why_size, "cannot read the shard's windows: %s", sg_err_text(err));
         }
         return err;
     }
     size_t window = find_configured(&d->s.shard, c->close.window.name);
     if (window == d->s.shard.windows_count) {
-        (void)snprintf(why, why_size,
-                       "the shard has no window %s: name one of its windows, or none for a "
-                       "cut-off right now",
-                       c->close.window.name);
+        (void)snprintf(
+            why, why_size,
+            "the shard has no window %s. Name one of its windows, or omit --window for a cutoff right now",
+            c->close.window.name);
         return SG_NOTFOUND;
     }
     /* Closed by hand after its time the window has no deadline left to miss. */

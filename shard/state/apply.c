@@ -77,7 +77,8 @@ static enum sg_err apply_kind(struct apply *a)
  * answer on every replica. */
 static enum sg_err refuse_level(struct apply *a)
 {
-    return apply_refuse(a, SG_CONFLICT, "made under level %u; this shard stands at level %u",
+    return apply_refuse(a, SG_CONFLICT,
+                        "the command needs format version %u, but this shard is at format version %u",
                         a->command->level, state_level(&a->counters));
 }
 

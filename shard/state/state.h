@@ -6,6 +6,7 @@
 #define SHARD_STATE_STATE_H
 
 #include "proto/rows.h"
+#include "shard/ach/calendar/zone.h"
 #include "shard/ach/build/build.h"
 #include "shard/ach/calendar/effective.h"
 #include "shard/ach/build/order.h"
@@ -182,11 +183,13 @@ struct owed {
 };
 MUST_USE enum sg_err state_owed(struct rows *r, struct arena *a, struct owed **out, size_t *count);
 #define OWED_TEXT_SIZE 256
-/* For people, of one that is late. Returns out. */
-char *owed_text(const struct owed *o, char out[OWED_TEXT_SIZE]);
-/* Return the text that follows owed_text() in status, in out: the file's dollars and the command to run. */
+/* Write what is late, with its dollars and its deadline in the zone (NULL means UTC). Return out. */
+char *owed_sentence(const struct owed *o, const struct zone *zone, int64_t now_ms, char out[OWED_TEXT_SIZE]);
+#define owed_text(o, out) owed_sentence(o, NULL, (o)->by_ms, out)
+/* Write the text that follows owed_sentence() in status: the command to run, if that has none. Return out. */
 char *owed_advice(const struct owed *o, char out[OWED_TEXT_SIZE]);
-/* The reasons of a file that was sealed on hold with its window: by the shard's policy, by a person. */
+/* The reasons of a file that was sealed on hold with its window: by the shard's policy, by a person.
+ * Stored text: it must not change. */
 #define FILE_HELD_WITH_WINDOW "its window was missed and is on hold"
 #define FILE_HELD_BY_PERSON "its window is on hold"
 /* Nothing of such a one was ever sent. */
@@ -206,7 +209,7 @@ MUST_USE enum sg_err state_file_is_held(struct rows *r, const struct file_row *f
 
 /* --- Screening ------------------------------------------------------------------------------ */
 
-/* Why a payment is held that is being screened, and for no other reason. */
+/* Why a payment is held that is being screened, and for no other reason. Stored text: it must not change. */
 #define HELD_FOR_SCREENING "it is being screened"
 /* Does it wait for the answer of who screens payments? */
 static inline bool transfer_is_screened(const struct transfer_row *t)
@@ -276,14 +279,16 @@ MUST_USE enum sg_err state_hook_behind(struct rows *r, const struct hook_setting
                                        uint64_t last, uint64_t *count);
 
 /* What of the windows a person should look at: no modifier left, missed, on hold,
- * transfers left behind. files: those of state_files_open_work(). */
+ * transfers left behind. files: those of state_files_open_work(). Times are in the zone (NULL means UTC). */
 struct attention {
     const char *kind;
     bool is_deliberate; /* An operator wants it so: it is shown, and is not ill health. */
     char text[320];     /* What, why, and the command that helps. */
 };
-MUST_USE enum sg_err state_attention(struct rows *r, const struct file_row *files, size_t files_count,
-                                     int64_t now_ms, struct arena *a, struct attention **out, size_t *count);
+MUST_USE enum sg_err state_attention_list(struct rows *r, const struct file_row *files, size_t files_count,
+                                          const struct zone *zone, int64_t now_ms, struct arena *a,
+                                          struct attention **out, size_t *count);
+#define state_attention(r, f, n, ...) state_attention_list(r, f, n, NULL, __VA_ARGS__)
 /* Sequence numbers of a file's members, in order. */
 MUST_USE enum sg_err state_file_members(struct rows *r, uint64_t file, struct arena *a, uint64_t **out,
                                         size_t *count);

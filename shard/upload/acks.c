@@ -68,7 +68,7 @@ static void end_round(struct acks *k)
     char text[BANK_TEXT_SIZE + 64];
     k->failures = k->why[0] != '\0' ? k->failures + 1 : 0;
     if (k->failures == UPLOAD_ALERT_TRIES) {
-        (void)snprintf(text, sizeof text, "the bank's acknowledgements can't be read: %s", k->why);
+        (void)snprintf(text, sizeof text, "cannot read the bank's acknowledgments: %s", k->why);
         duty_alert(k->env, 0, text);
     }
     k->why[0] = '\0';
@@ -148,7 +148,7 @@ static bool judge(struct ack_call *c, const struct bank_request *r)
     }
     if (r->is_cut || !holds(span_bytes(&r->content), wanted)) {
         (void)snprintf(text, sizeof text,
-                       "the bank's %.100s does not say \"%s\" of the file: read it, nothing follows",
+                       "the bank's %.100s does not contain \"%s\", so the file is not confirmed. Read it",
                        c->found, span_cstr(wanted, want, sizeof want));
         tell_once(k, c->file, text);
         return false;
@@ -156,21 +156,21 @@ static bool judge(struct ack_call *c, const struct bank_request *r)
     if (names_other_bytes(span_bytes(&r->content), &c->sha256) &&
         names_other_bytes(span_bytes(&r->content), &c->sent_sha256)) {
         (void)snprintf(text, sizeof text,
-                       "the bank's %.100s has the SHA-256 of other bytes than were sent: ask the bank",
+                       "the SHA-256 in the bank's %.100s does not match the file that was sent. Ask the bank",
                        c->found);
         tell_once(k, c->file, text);
         return false;
     }
     if (c->is_abandoned) {
         (void)snprintf(text, sizeof text,
-                       "the bank's %.100s acknowledges a file that was abandoned, and its transfers were "
-                       "cancelled: ask the bank before they are submitted again",
+                       "the bank's %.100s acknowledges an abandoned file, whose payments were canceled. Ask "
+                       "the bank before you resubmit them",
                        c->found);
         tell_once(k, c->file, text);
         return false;
     }
     struct command command = {.kind = COMMAND_RESOLVE};
-    (void)snprintf(text, sizeof text, "acknowledgement file %.200s", c->found);
+    (void)snprintf(text, sizeof text, "acknowledgment file %.200s", c->found);
     command.file.file = c->file;
     command.file.as_uploaded = true;
     command.file.confirmed = true;
@@ -227,18 +227,18 @@ static void listed(struct bank_request *r)
     note(k, r);
     if (is_cut) {
         tell_once(k, 0,
-                  "the bank's receipt_dir holds more files than are looked at, and one of them may say "
-                  "something else: have old ones removed, nothing follows until then");
+                  "the bank's receipt_dir has more files than one poll reads, and an unread one could "
+                  "contradict the rest. No file is confirmed until old ones are removed");
         go_on(k, c);
     } else if (count == 1 || (count > 1 && FAULT_BUG("ack-of-any"))) {
         send(c, BANK_READ, c->found, read_answered);
     } else {
         if (count > 1) {
             char text[REASON_SIZE_MAX];
-            (void)snprintf(
-                text, sizeof text,
-                "%zu files of the bank could acknowledge it, %.100s among them: read them, nothing follows",
-                count, c->found);
+            (void)snprintf(text, sizeof text,
+                           "%zu files from the bank could be its acknowledgment, including %.100s, so it is "
+                           "not confirmed. Read them",
+                           count, c->found);
             tell_once(k, c->file, text);
         }
         go_on(k, c);

@@ -55,7 +55,7 @@ static void look_staged_answered(struct upload *u, const struct bank_request *r)
     } else if (!is_there && u->promise == BANK_CLASS_HOLD) {
         /* Nobody has pushed it, and nobody may from here on: whoever took it, it is not at the bank. */
         upload_retry(u, UPLOAD_ABANDONED,
-                     "the staged copy was removed before it was pushed: it is staged again");
+                     "the staged copy was removed before delivery, so the file is staged again");
     } else if (!is_there) {
         upload_move(u, UPLOAD_SYNC); /* Somebody moved it: nothing to rename, all to prove. */
     } else if (u->is_final_there && !is_replaced && !u->were_both_there) {
@@ -139,8 +139,7 @@ static void check_staged_answered(struct upload *u, const struct bank_request *r
         upload_move(u, UPLOAD_LOOK_PUSHED);
     } else if (r->answer == BANK_OK) {
         char why[BANK_TEXT_SIZE];
-        (void)snprintf(why, sizeof why, "the staged copy is still in its place after the rename%.180s",
-                       u->refusal);
+        (void)snprintf(why, sizeof why, "the staged copy is still there after the rename%.180s", u->refusal);
         if (u->tries + 1 >= UPLOAD_ALERT_TRIES) {
             uploads_need_probe(u->way); /* Another server may stand there, which renames otherwise. */
         }

@@ -14,6 +14,7 @@
 #include <stdio.h>
 
 #include "proto/base/fault.h"
+#include "shard/ach/calendar/deadline.h"
 #include "shard/upload/steps.h"
 
 #define DAY_MS (24ll * 3600 * 1000)
@@ -48,16 +49,18 @@ void upload_tell_key(struct upload_way *w, const struct bank_key *key)
 {
     struct duty_env *e = w->uploads->env;
     uint64_t now_ms = loop_now_ms(e->loop);
-    char time[TIME_TEXT_SIZE];
+    char time[DEADLINE_TEXT_SIZE];
     char text[BANK_TEXT_SIZE];
     if (key->until_ms == 0 || key->until_ms - duty_now_ms(e) > GPG_WARN_DAYS * DAY_MS ||
         (w->key_told_ms != 0 && now_ms - w->key_told_ms < GPG_WARN_EVERY_MS)) {
         return;
     }
     w->key_told_ms = now_ms;
-    (void)snprintf(text, sizeof text,
-                   "the endpoint's key %s ends at %s: exchange keys with the bank before, or nothing is sent",
-                   key->fingerprint, time_text(key->until_ms, time));
+    (void)snprintf(
+        text, sizeof text,
+        "the endpoint's GPG key %s expires at %s. Exchange keys with the bank before then, or uploads stop",
+        key->fingerprint,
+        deadline_text(e->settings != NULL ? e->settings->zone : NULL, key->until_ms, duty_now_ms(e), time));
     duty_alert(e, 0, text);
 }
 

@@ -95,7 +95,8 @@ bool upload_choose_push(struct upload *u)
 {
     enum bank_class found = u->way->found;
     if (u->promise == BANK_CLASS_HOLD && found == BANK_CLASS_DIRECT) {
-        upload_retry(u, UPLOAD_ABANDONED, "the endpoint has no rename any more: it is written directly");
+        upload_retry(u, UPLOAD_ABANDONED,
+                     "the endpoint no longer supports rename, so the file is written directly");
         return true;
     }
     if (u->promise == BANK_CLASS_HOLD) {
@@ -115,7 +116,7 @@ bool upload_choose_push(struct upload *u)
     }
     (void)snprintf(
         u->reason, sizeof u->reason,
-        "it was staged for an atomic rename, which the endpoint has no more: it is not at the bank");
+        "it was staged for an atomic rename, which the endpoint no longer supports. It is not at the bank");
     upload_move(u, UPLOAD_HOLD);
     return true;
 }
@@ -134,7 +135,7 @@ static void settle(struct upload *u)
     int64_t settle_ms = u->settings->s.endpoint.settle_ms;
     u->is_settled = true;
     (void)snprintf(u->last_error, sizeof u->last_error,
-                   "nobody can tell yet whether the bank has it: it is looked at again after %" PRId64
+                   "it is not known yet whether the bank has the file. The next check is in %" PRId64
                    " ms%.150s",
                    settle_ms, u->refusal);
     if (u->promise == BANK_CLASS_HOLD) {
@@ -149,18 +150,19 @@ static void push_once_more(struct upload *u)
     u->may_push = true;
     u->push_until_ms = 0; /* A late one does no harm either. */
     upload_retry(u, u->promise == BANK_CLASS_DIRECT ? UPLOAD_REBUILD : UPLOAD_RENAME,
-                 "nobody can tell whether the bank has it: it is sent again (on_doubt: resend)");
+                 "it is not known whether the bank has the file, so it is sent again (on_doubt: resend)");
 }
 
 static void ask_a_person(struct upload *u, const struct bank_request *r)
 {
     if (r->answer == BANK_OK) {
         (void)snprintf(u->reason, sizeof u->reason,
-                       "%" PRIu64 " of its %" PRIu64 " bytes are at the bank under its name%.150s",
-                       r->size_bytes, u->size_bytes, u->refusal);
+                       "the file at the bank has %" PRIu64 " of its %" PRIu64 " bytes%.150s", r->size_bytes,
+                       u->size_bytes, u->refusal);
     } else {
         (void)snprintf(u->reason, sizeof u->reason,
-                       "it was sent once, and nobody can tell whether the bank got it%.150s", u->refusal);
+                       "the file was sent once, and it is not known whether the bank received it%.150s",
+                       u->refusal);
     }
     upload_move(u, UPLOAD_HOLD);
 }

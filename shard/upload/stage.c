@@ -179,14 +179,14 @@ static void tell_of_probe(struct upload *u, const struct bank_request *r)
 {
     struct duty_env *e = u->uploads->env;
     if (u->alerted) {
-        duty_alert(e, 0, "the endpoint can be used again: its probe has passed");
+        duty_alert(e, 0, "the endpoint passed its probe, and is usable again");
     }
     uint64_t wanted = pending_bytes(u->uploads);
     if (r->free_bytes != 0 && r->free_bytes < BANK_FREE_SPACE_MIN_BYTES + wanted) {
         char text[BANK_TEXT_SIZE];
         (void)snprintf(text, sizeof text,
-                       "the bank's file system has %" PRIu64 " KiB left, and %" PRIu64
-                       " KiB of this shard wait to be sent: free space there before the cut-off",
+                       "the bank's file system has %" PRIu64 " KiB free, and this shard has %" PRIu64
+                       " KiB to upload. Have space freed there before the cutoff",
                        r->free_bytes >> 10, wanted >> 10);
         duty_alert(e, 0, text);
     }
@@ -310,7 +310,7 @@ static void claim_applied(struct upload *u, const struct command_result *result)
         upload_retry(u, UPLOAD_START, sg_err_text(err));
     } else if (version != 0 && version != u->settings->s.version) {
         /* Not at once: as long as the leader can't read the new ones, it comes here again. */
-        upload_retry(u, UPLOAD_START, "other settings came into force while it was claimed");
+        upload_retry(u, UPLOAD_START, "the settings changed while the upload was starting");
     } else {
         upload_place(u, version);
         upload_move(u, u->promise == BANK_CLASS_DIRECT ? UPLOAD_LOOK_FINAL : UPLOAD_WITNESS);

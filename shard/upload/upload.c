@@ -126,7 +126,7 @@ static bool is_confirmed(struct upload *u)
     if (now_ms - u->waits_ms >= CONFIRM_SLOW_MS && !u->alerted) {
         u->alerted = true;
         (void)snprintf(u->last_error, sizeof u->last_error,
-                       "nothing is sent before a majority of replicas has the same rows (step %s)",
+                       "the upload waits until a quorum of replicas has the same rows (step %s)",
                        upload_step_name(u->step));
         duty_alert(e, u->file, u->last_error);
     }
@@ -140,7 +140,7 @@ static void tell_slow(struct upload *u)
     struct duty_env *e = u->uploads->env;
     if (atomic_load(&u->asked->is_waiting)) {
         (void)snprintf(u->last_error, sizeof u->last_error,
-                       "waits for its turn: the bank's server takes only so many requests at once");
+                       "the upload is queued because the bank's server limits concurrent requests");
         u->slow_ms = loop_now_ms(e->loop) + BANK_SLOW_MS;
         return;
     }
@@ -260,7 +260,7 @@ void upload_retry(struct upload *u, enum upload_step next, const char *why)
     if (is_time && !u->alerted) {
         char text[BANK_TEXT_SIZE + 64];
         u->alerted = true;
-        (void)snprintf(text, sizeof text, "upload does not go on at step %s: %s", upload_step_name(u->step),
+        (void)snprintf(text, sizeof text, "the upload is stuck at step %s: %s", upload_step_name(u->step),
                        why);
         duty_alert(e, u->file, text);
     }

@@ -41,7 +41,7 @@ void upload_back_to_start(struct upload *u, const struct command_result *result)
 void upload_is_in_the_way(struct upload *u)
 {
     (void)snprintf(u->reason, sizeof u->reason,
-                   "another file stands at the bank under the name %s: ours was not %s", u->name,
+                   "another file named %s is already at the bank, so this one was not %s", u->name,
                    u->promise == BANK_CLASS_DIRECT ? "written" : "moved");
     upload_move(u, UPLOAD_HOLD);
 }

@@ -5,7 +5,8 @@
 
 #include "shard/upload/upload.h"
 
-/* The reason of a HOLD that leaves nothing to tell by: what an acknowledgement can end. */
+/* The reason of a HOLD that leaves nothing to tell by: what an acknowledgement can end.
+ * Leaders of every release compare the stored reason with this text: it must not change. */
 #define UPLOAD_HOLD_LOST "staging lost or wrong server: neither the staged copy nor its witness is there"
 
 /* One step: enter() begins what takes time, exactly one of the others gets its

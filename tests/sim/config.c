@@ -223,7 +223,7 @@ static bool is_overtaken(const struct client_call *c, const char *refusal)
 {
     return c->impl == NULL
                ? levels_are_raised(c->sim) && strstr(refusal, "has no offset") != NULL
-               : strstr(refusal, "the cluster stands at level 1") != NULL && is_level_behind(c->sim);
+               : strstr(refusal, "the cluster is at version 1") != NULL && is_level_behind(c->sim);
 }
 
 static void applied(struct client_call *c, const struct reply *r)

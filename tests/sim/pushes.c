@@ -52,7 +52,7 @@ static void hold_look(struct sim_host *h, unsigned shard, uint64_t term, const s
 
     (void)span_cstr(reason, why, sizeof why);
     if (d == NULL || !is_lesser ||
-        (strstr(why, "nobody can tell whether") == NULL && strstr(why, "bytes are at") == NULL)) {
+        (strstr(why, "not known whether") == NULL && strstr(why, "the file at the bank has ") == NULL)) {
         return;
     }
     if (d->moved_us != 0 && d->moved_us < looked_us) {

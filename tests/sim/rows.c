@@ -106,14 +106,14 @@ static void hold_check(struct rows_read *r, const struct file_row *f, const char
     (void)snprintf(witness, sizeof witness, "sim-%s-%" PRIu64 ".wit", aba_text(sim_shard_aba(r->shard), aba),
                    f->staged_attempt);
     bool is_lesser = bank_is_lesser(s, bank);
-    if (is_lesser && strstr(reason, "nobody can tell whether the bank got it") != NULL) {
+    if (is_lesser && strstr(reason, "not known whether the bank received it") != NULL) {
         right = f->pushing_ms != 0; /* pushes.c has looked at more. */
     } else if (strncmp(reason, "it was staged for an atomic rename", 34) == 0) {
         right = bank_is_lesser(s, bank);
     } else if (strncmp(reason, "staging lost", 12) == 0) {
         right = bank_fact(s, bank, BANK_LOST, witness);
     } else if (strncmp(reason, "another file", 12) == 0 ||
-               (is_lesser && strstr(reason, "bytes are at the bank") != NULL)) {
+               (is_lesser && strstr(reason, "the file at the bank has ") != NULL)) {
         right = bank_fact(s, bank, BANK_STRANGER, name) || bank_fact(s, bank, BANK_HALF, name);
     } else if (strncmp(reason, "the bank says that it has", 25) == 0) {
         const struct delivery *d = bank_delivery(s, name);

@@ -292,7 +292,8 @@ static void do_attention(struct script *s)
     size_t count;
     state_rig_read(&s->rig, &rows);
     assert_int_equal(state_files_open_work(&rows, &s->arena, &files, &files_count), SG_OK);
-    assert_int_equal(state_attention(&rows, files, files_count, 0, &s->arena, &list, &count), SG_OK);
+    assert_int_equal(state_attention_list(&rows, files, files_count, NULL, 0, &s->arena, &list, &count),
+                     SG_OK);
     for (size_t i = 0; i < count; i++) {
         bytes_printf(&s->out, "%s: %s\n", list[i].kind, list[i].text);
     }

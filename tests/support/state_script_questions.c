@@ -326,6 +326,7 @@ static enum sg_err show_counters(struct script *s, struct rows *rows)
     return err;
 }
 
+/* Each event in the wording that is stored, which must never change, and then as people read it. */
 static enum sg_err show_events(struct script *s, struct rows *rows)
 {
     struct event_row *list = NULL;
@@ -338,9 +339,15 @@ static enum sg_err show_events(struct script *s, struct rows *rows)
                      (unsigned long long)list[i].index, span_cstr(list[i].kind, text, sizeof(text)));
         bytes_printf(&s->out, " [%s]", span_cstr(list[i].subject, text, sizeof(text)));
         struct bytes sentence = BYTES_NONE;
-        event_sentence(&list[i], &sentence);
+        struct bytes shown = BYTES_NONE;
+        event_stored_sentence(&list[i], &sentence);
+        event_show(&list[i], NULL, &shown);
         bytes_printf(&s->out, " %s%s\n", list[i].fields_count > 0 ? "(fields) " : "",
                      span_cstr(span_bytes(&sentence), text, sizeof(text)));
+        if (!span_eq(span_bytes(&shown), span_bytes(&sentence))) {
+            bytes_printf(&s->out, "  shown: " SPAN_FMT "\n", SPAN_ARG(span_bytes(&shown)));
+        }
+        bytes_release(&shown);
         bytes_release(&sentence);
     }
     return err;
@@ -386,7 +393,7 @@ static enum sg_err show_owed(struct script *s, struct rows *rows)
     char text[OWED_TEXT_SIZE];
     enum sg_err err = state_owed(rows, &s->arena, &list, &count);
     for (size_t i = 0; i < count; i++) {
-        bytes_printf(&s->out, "%s\n", owed_text(&list[i], text));
+        bytes_printf(&s->out, "%s\n", owed_sentence(&list[i], NULL, list[i].by_ms, text));
     }
     return err;
 }

@@ -4,14 +4,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shard/ach/calendar/deadline.h"
 #include "shard/state/rows/effect.h"
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/rows/modifier.h"
+#include "shard/state/rows/reason_show.h"
 #include "shard/state/rows/store.h"
 
 struct attention_list {
     struct rows *rows;
     struct arena *arena;
+    const struct zone *zone;
     int64_t now_ms;
     bool is_deliberate; /* Of what is added now. */
     struct bytes found; /* struct attention */
@@ -34,48 +37,56 @@ static void PRINTF_LIKE(4, 5)
     bytes_append(&l->found, &a, sizeof a);
 }
 
+static const char *deadline(const struct attention_list *l, int64_t at_ms)
+{
+    char text[DEADLINE_TEXT_SIZE];
+    return arena_printf(l->arena, "%s", deadline_text(l->zone, at_ms, l->now_ms, text));
+}
+
+/* Return "2 payments ($1,250.00)". */
+static const char *counted(const struct attention_list *l, struct money m, const char *noun)
+{
+    char dollars[DOLLARS_TEXT_SIZE];
+    return arena_printf(l->arena, "%" PRIu64 " %s%s (%s)", m.count, noun, m.count == 1 ? "" : "s",
+                        dollars_text((struct cents){m.debit.n + m.credit.n}, dollars));
+}
+
+/* The operator's reason comes last, because a long text is cut off. */
+static void add_hold(struct attention_list *l, const struct hold_row *h, const char *aba)
+{
+    struct arena *a = l->arena;
+    const struct window_id *met = NULL;
+    const char *what, *command;
+    if (h->file != 0) {
+        what = arena_printf(a, "the upload of file %" PRIu64 " is", h->file);
+        command = arena_printf(a, "files release %" PRIu64 " --shard %s", h->file, aba);
+    } else if (h->is_shard && h->streams_count > 0) {
+        what = arena_printf(a, "uploads of stream " SPAN_FMT " are", SPAN_ARG(h->streams[0]));
+        command = arena_printf(a, "shards release %s --stream " SPAN_FMT, aba, SPAN_ARG(h->streams[0]));
+    } else if (h->is_shard) {
+        what = "all uploads are";
+        command = arena_printf(a, "shards release %s", aba);
+    } else {
+        met = h->closed.name[0] != '\0' ? &h->closed : NULL;
+        const char *window = met != NULL ? met->name : h->window;
+        const char *blank = window[0] != '\0' ? " " : "";
+        what = met != NULL ? "is closed, and its uploads are"
+                           : arena_printf(a, "uploads of the next %s%swindow are", window, blank);
+        command =
+            arena_printf(a, "windows release %s%s%s", aba, window[0] != '\0' ? " --window " : "", window);
+    }
+    add(l, "hold", met, "%s paused%s" SPAN_FMT " until %s. To resume, run 'shardgate %s'. Reason: " SPAN_FMT,
+        what, h->by.n > 0 ? " by " : "", SPAN_ARG(h->by), deadline(l, h->expires_ms), command,
+        SPAN_ARG(h->reason));
+}
+
 /* What people hold, who it was, and until when. */
 static enum sg_err add_holds(struct attention_list *l)
 {
-    const struct hold_row *h;
     char aba[ABA_TEXT_SIZE];
-    char until[TIME_TEXT_SIZE];
-    char by[CALLER_SIZE];
     enum sg_err err = state_holds(l->rows, l->arena, &l->holds, &l->holds_count);
-    h = l->holds;
-    (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
     for (size_t i = 0; err == SG_OK && i < l->holds_count; i++) {
-        const struct window_id *met = h[i].closed.name[0] != '\0' ? &h[i].closed : NULL;
-        const char *window = met != NULL ? met->name : h[i].window;
-        char reason[REASON_SIZE_MAX + 1];
-        (void)span_cstr(h[i].by, by, sizeof by);
-        (void)span_cstr(h[i].reason, reason, sizeof reason);
-        (void)time_text(h[i].expires_ms, until);
-        if (h[i].file != 0) {
-            add(l, "hold", NULL,
-                "file %" PRIu64 " stays here until %s, held by %s: 'shardgate files release %" PRIu64
-                " --shard %s' ends it: %s",
-                h[i].file, until, by[0] != '\0' ? by : "nobody known", h[i].file, aba, reason);
-        } else if (h[i].is_shard && h[i].streams_count > 0) {
-            add(l, "hold", NULL,
-                "nothing of stream " SPAN_FMT
-                " goes to the bank until %s, held by %s: 'shardgate shards release "
-                "%s --stream " SPAN_FMT "' ends it: %s",
-                SPAN_ARG(h[i].streams[0]), until, by[0] != '\0' ? by : "nobody known", aba,
-                SPAN_ARG(h[i].streams[0]), reason);
-        } else if (h[i].is_shard) {
-            add(l, "hold", NULL,
-                "nothing goes to the bank until %s, held by %s: 'shardgate shards release %s' ends it: %s",
-                until, by[0] != '\0' ? by : "nobody known", aba, reason);
-        } else {
-            add(l, "hold", met,
-                "%s%sfiles stay here until %s, held by %s: 'shardgate windows release %s%s%s': %s",
-                met != NULL         ? "is closed: its "
-                : window[0] != '\0' ? window
-                                    : "the next window",
-                met != NULL ? "" : " to close: its ", until, by[0] != '\0' ? by : "nobody known", aba,
-                window[0] != '\0' ? " --window " : "", window, reason);
-        }
+        add_hold(l, &l->holds[i], aba_text((struct aba){(uint32_t)l->rows->group}, aba));
     }
     return err;
 }
@@ -84,15 +95,14 @@ static enum sg_err add_holds(struct attention_list *l)
 static enum sg_err add_held_payments(struct attention_list *l)
 {
     char aba[ABA_TEXT_SIZE];
-    char until[TIME_TEXT_SIZE];
     uint64_t seq;
     int64_t until_ms;
     enum sg_err err = state_first_held(l->rows, &seq, &until_ms);
     if (err == SG_OK) {
         add(l, "hold", NULL,
-            "payments are held for a time, the first until %s: 'shardgate transfers list %s --state held' "
-            "shows them",
-            time_text(until_ms, until), aba_text((struct aba){(uint32_t)l->rows->group}, aba));
+            "a held payment will be released automatically at %s. To see all held payments, run 'shardgate "
+            "transfers list %s --state held'",
+            deadline(l, until_ms), aba_text((struct aba){(uint32_t)l->rows->group}, aba));
     }
     return err == SG_NOTFOUND ? SG_OK : err;
 }
@@ -113,19 +123,39 @@ static enum sg_err add_held(struct attention_list *l, const struct window_row *w
                             const struct file_row *files, size_t files_count)
 {
     char aba[ABA_TEXT_SIZE];
-    uint64_t held = 0;
+    struct money held = {.count = 0};
     for (size_t i = 0; i < files_count; i++) {
         const struct window_id *id = &files[i].seal.window;
         bool is_its = id->day.n == w->id.day.n && strcmp(id->name, w->id.name) == 0;
-        held += is_its && file_is_held_with_window(&files[i]) ? 1 : 0;
+        if (is_its && file_is_held_with_window(&files[i])) {
+            held.count++;
+            held.debit.n += files[i].totals_of == 0 ? files[i].seal.totals.debit.n : 0;
+            held.credit.n += files[i].totals_of == 0 ? files[i].seal.totals.credit.n : 0;
+        }
     }
-    if (w->state == WINDOW_CLOSED || held > 0) {
+    if (w->state == WINDOW_CLOSED || held.count > 0) {
         add(l, "hold", &w->id,
-            "was missed and is on hold with %" PRIu64
-            " files: 'shardgate windows release %s --window %s' lets them go to the bank",
-            w->files_count, aba_text((struct aba){(uint32_t)l->rows->group}, aba), w->id.name);
+            "missed its cutoff and is on hold with %s. To resume uploads, run 'shardgate windows release %s "
+            "--window %s'",
+            held.count > 0 ? counted(l, held, "file") : "no files yet",
+            aba_text((struct aba){(uint32_t)l->rows->group}, aba), w->id.name);
     }
     return SG_OK;
+}
+
+/* A missed window needs no attention while no payment is pending. */
+static void add_missed(struct attention_list *l, const struct window_row *w, const struct counters_row *c,
+                       const char *aba)
+{
+    const struct money pending = {.count = c->pending_count - c->held.count,
+                                  .debit = {c->pending_debit.n - c->held.debit.n},
+                                  .credit = {c->pending_credit.n - c->held.credit.n}};
+    if (pending.count > 0) {
+        add(l, "window", &w->id,
+            "missed its cutoff. %s will wait for the next window. To send now, run 'shardgate windows close "
+            "%s'",
+            counted(l, pending, "payment"), aba);
+    }
 }
 
 /* Newest first: a missed window is of interest until a later one has taken what it
@@ -142,15 +172,14 @@ static enum sg_err add_windows(struct attention_list *l, const struct file_row *
     (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         if (w[i].state == WINDOW_MISSED && !is_later_done) {
-            add(l, "window", &w[i].id,
-                "was missed: its transfers go into the next one, or now with 'shardgate windows close %s'",
-                aba);
+            add_missed(l, &w[i], &c, aba);
         }
         if (w[i].left_behind_count > 0 && !is_later_done && c.pending_count > c.held.count) {
             add(l, "left behind", &w[i].id,
-                "left %" PRIu64
-                " due payments behind: 'shardgate events %s' says why. Remove the cause, or cancel them",
-                w[i].left_behind_count, aba);
+                "left %" PRIu64 " due payment%s behind. Run 'shardgate events %s' to see why, then fix the "
+                                "cause or cancel %s",
+                w[i].left_behind_count, w[i].left_behind_count == 1 ? "" : "s", aba,
+                w[i].left_behind_count == 1 ? "it" : "them");
         }
         if (w[i].hold && !is_told(l, &w[i].id)) {
             err = add_held(l, &w[i], files, files_count);
@@ -180,8 +209,8 @@ static enum sg_err add_modifiers(struct attention_list *l)
     err = state_modifier(l->rows, newest->seal.creation_day, &modifier);
     if (err == SG_OK && modifier == 0) {
         add(l, "modifiers", &open[0].id,
-            "waits: all %d file ID modifiers of %s are used, the rest of its transfers go into files of the "
-            "next day; larger files (limits.max_lines) need fewer",
+            "is waiting because all %d file ID modifiers of %s are used. Its remaining payments go into the "
+            "next day's files. Raise limits.max_lines to need fewer files",
             FILE_MODIFIERS, day_text(newest->seal.creation_day, day));
     }
     return err;
@@ -193,7 +222,7 @@ static enum sg_err add_hooks(struct attention_list *l)
     struct hook_row *h;
     size_t count;
     char aba[ABA_TEXT_SIZE];
-    char since[TIME_TEXT_SIZE];
+    char since[DEADLINE_TEXT_SIZE];
     enum sg_err err = state_hooks(l->rows, l->arena, &h, &count);
     (void)aba_text((struct aba){(uint32_t)l->rows->group}, aba);
     for (size_t i = 0; err == SG_OK && i < count; i++) {
@@ -203,12 +232,12 @@ static enum sg_err add_hooks(struct attention_list *l)
         (void)span_cstr(h[i].why, why, sizeof why);
         if (h[i].lost_count > 0) {
             add(l, "webhook", NULL,
-                "%s was not sent %" PRIu64 " events: 'shardgate webhooks reset %s %s --from %" PRIu64
-                "' sends them again",
-                name, h[i].lost_count, aba, name, h[i].lost_first - 1);
+                "%s missed %" PRIu64
+                " event%s. To resend, run 'shardgate webhooks reset %s %s --from %" PRIu64 "'",
+                name, h[i].lost_count, h[i].lost_count == 1 ? "" : "s", aba, name, h[i].lost_first - 1);
         } else if (h[i].failing_ms != 0) {
-            add(l, "webhook", NULL, "%s takes no events since %s: %s", name,
-                time_text(h[i].failing_ms, since), why);
+            add(l, "webhook", NULL, "event delivery to %s has been failing since %s: %s", name,
+                local_time_text(l->zone, h[i].failing_ms, l->now_ms, since), why);
         }
     }
     return err;
@@ -229,9 +258,8 @@ static enum sg_err add_failed(struct attention_list *l, const char *aba)
         }
         if (newest.number == f[i].number) {
             add(l, "inbound", NULL,
-                "inbound file %" PRIu64 " can't be taken ('shardgate inbound show %s %" PRIu64
-                "'): " SPAN_FMT,
-                f[i].number, aba, f[i].number, SPAN_ARG(f[i].reason));
+                "cannot process inbound file %" PRIu64 " (see 'shardgate inbound show %s %" PRIu64 "'): %s",
+                f[i].number, aba, f[i].number, reason_shown(f[i].reason, l->arena));
         }
     }
     return err;
@@ -247,10 +275,16 @@ static enum sg_err add_rejected(struct attention_list *l, const char *aba)
         bool is_rejected = f[i].answer == FILE_ANSWER_REJECTED || f[i].answer == FILE_ANSWER_PARTLY;
         if (is_rejected && f[i].state == FILE_UPLOADED && f[i].requeued.count == 0 &&
             f[i].answered_ms > l->now_ms - INBOUND_TROUBLE_MS) {
+            char dollars[DOLLARS_TEXT_SIZE];
+            const struct command_seal *seal = &f[i].seal;
             add(l, "rejected", NULL,
-                "the bank has rejected %sfile %" PRIu64 ": 'shardgate files show %" PRIu64
-                " --shard %s' says why, and 'files requeue' puts the payments into the next file",
-                f[i].answer == FILE_ANSWER_PARTLY ? "payments of " : "", f[i].seal.file, f[i].seal.file, aba);
+                "the bank rejected %sfile %" PRIu64 " (%s). To see why, run 'shardgate files show %" PRIu64
+                " --shard %s'. To send the payments in the next file, run 'shardgate files requeue %" PRIu64
+                " --shard %s%s'",
+                f[i].answer == FILE_ANSWER_PARTLY ? "some payments of " : "", seal->file,
+                dollars_text((struct cents){seal->totals.debit.n + seal->totals.credit.n}, dollars),
+                seal->file, aba, seal->file, aba,
+                f[i].answer == FILE_ANSWER_PARTLY ? " --entries ID[,ID...]" : "");
         }
     }
     return err;
@@ -270,11 +304,12 @@ static enum sg_err add_inbound(struct attention_list *l)
     return err == SG_OK ? add_failed(l, aba) : err;
 }
 
-enum sg_err state_attention(struct rows *r, const struct file_row *files, size_t files_count, int64_t now_ms,
-                            struct arena *a, struct attention **out, size_t *count)
+enum sg_err state_attention_list(struct rows *r, const struct file_row *files, size_t files_count,
+                                 const struct zone *zone, int64_t now_ms, struct arena *a,
+                                 struct attention **out, size_t *count)
 {
     struct attention_list l = {
-        .rows = r, .arena = a, .now_ms = now_ms, .is_deliberate = true, .found = BYTES_NONE};
+        .rows = r, .arena = a, .zone = zone, .now_ms = now_ms, .is_deliberate = true, .found = BYTES_NONE};
     enum sg_err err = add_holds(&l);
     if (err == SG_OK) {
         err = add_held_payments(&l);

@@ -25,7 +25,7 @@ enum sg_err state_hooks(struct rows *r, struct arena *a, struct hook_row **out, 
     rows_cursor(r, &c, key_span(&table));
     while ((err = kv_next(&c)) == SG_OK) {
         if (*count == HOOKS_MAX || hook_row_decode(arena_dup(a, c.value), a, &(*out)[*count]) != SG_OK) {
-            err = kv_corrupt(r->kv, KV_STATE, c.key, "no receiver of events");
+            err = kv_corrupt(r->kv, KV_STATE, c.key, "invalid webhook row");
             break;
         }
         ++*count;
@@ -144,7 +144,7 @@ static enum sg_err taken(struct apply *a, struct hook_row *row)
 static enum sg_err failing(struct apply *a, struct hook_row *row, struct span reason)
 {
     if (row->failing_ms != 0) {
-        return apply_same(a, "it is known that it takes nothing");
+        return apply_same(a, "the webhook is already marked as failing");
     }
     row->failing_ms = a->command->time_ms;
     row->why = reason;
@@ -176,7 +176,8 @@ static enum sg_err reset(struct apply *a, struct hook_row *row, struct span reas
     const struct command *c = a->command;
     uint64_t to = c->hook.is_from ? c->hook.to : row->lost_count > 0 ? row->lost_first - 1 : row->cursor;
     if (to >= a->counters.next_event) {
-        return apply_refuse(a, SG_INVALID, "there is no event %" PRIu64 " yet: the newest is %" PRIu64, to,
+        return apply_refuse(a, SG_INVALID,
+                            "event %" PRIu64 " does not exist yet. The newest event is %" PRIu64, to,
                             a->counters.next_event - 1);
     }
     *row = (struct hook_row){
@@ -195,7 +196,7 @@ enum sg_err apply_hook(struct apply *a)
     struct hook_row row;
     enum sg_err err = state_hook(a->rows, c->hook.name, a->arena, &row);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "no webhook " SPAN_FMT " hears of this routing number",
+        return apply_refuse(a, SG_NOTFOUND, "this routing number has no webhook named " SPAN_FMT,
                             SPAN_ARG(c->hook.name));
     }
     if (err != SG_OK) {
@@ -204,7 +205,7 @@ enum sg_err apply_hook(struct apply *a)
     bool moves = c->hook.step == HOOK_TAKEN || c->hook.step == HOOK_GIVEN_UP;
     if (moves && (c->hook.from != row.cursor || c->hook.to <= c->hook.from ||
                   c->hook.to >= a->counters.next_event)) { /* A person has reset it meanwhile. */
-        return apply_refuse(a, SG_CONFLICT, "it is at event %" PRIu64 " by now", row.cursor);
+        return apply_refuse(a, SG_CONFLICT, "the webhook has moved on to event %" PRIu64, row.cursor);
     }
     switch (c->hook.step) {
     case HOOK_TAKEN:

@@ -11,11 +11,11 @@ enum sg_err apply_level(struct apply *a)
     uint32_t level = state_level(&a->counters);
     uint32_t to = a->command->level_change.to;
     if (to > a->rows->level_max) {
-        (void)snprintf(what, sizeof(what), "what follows log entry %llu", (unsigned long long)a->index);
+        (void)snprintf(what, sizeof(what), "the log after entry %llu", (unsigned long long)a->index);
         return state_newer(a->rows, what, to, a->command->level_change.program);
     }
     if (to <= level) {
-        return apply_same(a, "this shard stands at level %u", level);
+        return apply_same(a, "this shard is already at format version %u", level);
     }
     a->counters.level = to;
     a->rows->level = to;

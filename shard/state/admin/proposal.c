@@ -30,7 +30,7 @@ enum sg_err state_proposals(struct rows *r, struct arena *a, struct proposal_row
     while ((err = kv_next(&c)) == SG_OK) {
         if (*count > PROPOSALS_OPEN_MAX + PROPOSALS_OVER_MAX ||
             proposal_row_decode(arena_dup(a, c.value), a, &(*out)[*count]) != SG_OK) {
-            err = kv_corrupt(r->kv, KV_STATE, c.key, "no proposal row");
+            err = kv_corrupt(r->kv, KV_STATE, c.key, "invalid proposal row");
             break;
         }
         ++*count;
@@ -67,8 +67,9 @@ static enum sg_err judge_screen(struct apply *a, const struct command *act, bool
         return err;
     }
     return err == SG_NOTFOUND
-               ? apply_refuse(a, SG_NOTFOUND, "no transfer with this id stands in this routing number")
-               : apply_refuse(a, SG_CONFLICT, "nothing to propose: it is %s", transfer_state_name(row.state));
+               ? apply_refuse(a, SG_NOTFOUND, "this routing number has no payment with this ID")
+               : apply_refuse(a, SG_CONFLICT, "there is nothing to propose because the payment is %s",
+                              transfer_state_name(row.state));
 }
 
 static enum sg_err judge_decide(struct apply *a, const struct command *act, bool *good)
@@ -82,7 +83,8 @@ static enum sg_err judge_decide(struct apply *a, const struct command *act, bool
     }
     return !is_there ? apply_refuse(a, SG_NOTFOUND, "there is no %s %" PRIu64,
                                     act->decide.allows ? "return" : "exception", act->decide.item)
-                     : apply_refuse(a, SG_CONFLICT, "nothing to propose: it was resolved before");
+                     : apply_refuse(a, SG_CONFLICT,
+                                    "there is nothing to propose because the exception is already resolved");
 }
 
 /* Proposals have little room, and each is some person's work: none is taken for a payment or an item that is not there, or
@@ -113,7 +115,7 @@ enum sg_err apply_propose(struct apply *a)
     size_t open = 0;
     bool good = false;
     if (c->by.n == 0 || c->propose.act.n == 0 || c->propose.verb == 0) {
-        return apply_refuse(a, SG_INVALID, "a proposal says who asks for what");
+        return apply_refuse(a, SG_INVALID, "a proposal needs a proposer and a command");
     }
     enum sg_err err = state_proposals(a->rows, a->arena, &rows, &count);
     for (size_t i = 0; err == SG_OK && i < count; i++) {
@@ -121,11 +123,14 @@ enum sg_err apply_propose(struct apply *a)
         if (rows[i].state == PROPOSAL_OPEN && c->time_ms < rows[i].expires_ms && span_eq(rows[i].by, c->by) &&
             span_eq(rows[i].act, c->propose.act)) {
             a->result.file = rows[i].number; /* A lost answer, asked for again. */
-            return apply_same(a, "proposed already");
+            return apply_same(a, "this is already proposed");
         }
     }
     if (err == SG_OK && open >= PROPOSALS_OPEN_MAX) {
-        return apply_refuse(a, SG_BUSY, "%d proposals wait already: decide about some", PROPOSALS_OPEN_MAX);
+        return apply_refuse(
+            a, SG_BUSY,
+            "%d proposals are already open. Approve or reject some first ('shardgate proposals list')",
+            PROPOSALS_OPEN_MAX);
     }
     err = err == SG_OK ? judge_act(a, &good) : err;
     if (err != SG_OK || !good) {
@@ -158,15 +163,15 @@ static enum sg_err find_open(struct apply *a, enum proposal_state wanted, struct
         return err;
     }
     if (row->state == wanted && span_eq(row->decided_by, c->by)) {
-        return apply_same(a, "%s already, at log index %" PRIu64, proposal_state_name(wanted),
+        return apply_same(a, "the proposal was already %s at log index %" PRIu64, proposal_state_name(wanted),
                           row->decided_index);
     }
     if (row->state != PROPOSAL_OPEN) {
-        return apply_refuse(a, SG_REFUSED, "it was %s already, by " SPAN_FMT,
+        return apply_refuse(a, SG_REFUSED, "the proposal was already %s by " SPAN_FMT,
                             proposal_state_name((enum proposal_state)row->state), SPAN_ARG(row->decided_by));
     }
     if (c->time_ms >= row->expires_ms) {
-        return apply_refuse(a, SG_REFUSED, "nobody decided in time: propose it again");
+        return apply_refuse(a, SG_REFUSED, "the proposal has expired. Propose it again");
     }
     *is_open = true;
     return SG_OK;
@@ -218,7 +223,7 @@ enum sg_err apply_approved(struct apply *a, enum sg_err (*kind)(struct apply *a)
         return err;
     }
     if (a->command->by.n == 0 || (span_eq(row.by, a->command->by) && !FAULT_BUG("own-approval-counts"))) {
-        return apply_refuse(a, SG_REFUSED, SPAN_FMT " has proposed it: somebody else must approve",
+        return apply_refuse(a, SG_REFUSED, SPAN_FMT " made this proposal, so someone else must approve it",
                             SPAN_ARG(row.by));
     }
     struct bytes act = BYTES_NONE;
@@ -226,7 +231,7 @@ enum sg_err apply_approved(struct apply *a, enum sg_err (*kind)(struct apply *a)
     bool is_same = span_eq(span_bytes(&act), row.act);
     bytes_release(&act);
     if (!is_same) {
-        return apply_refuse(a, SG_REFUSED, "this is not what was proposed");
+        return apply_refuse(a, SG_REFUSED, "this command does not match the proposal");
     }
     err = kind(a);
     /* What is refused today may be done tomorrow: the proposal waits on. */

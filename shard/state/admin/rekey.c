@@ -40,7 +40,7 @@ static enum sg_err judge_left_out(struct apply *a, const char **why)
             is_there = err == SG_OK;
             err = err == SG_NOTFOUND ? SG_OK : err;
         }
-        *why = is_there ? "a transfer is left out" : *why;
+        *why = is_there ? "a payment is missing from the batch" : *why;
     }
     return err;
 }
@@ -54,7 +54,7 @@ static const char *judge(const struct apply *a)
         return "a newer key is in use";
     }
     if (c->rekey.after != done || c->rekey.ciphers_count > last - done) {
-        return "these are not the next transfers to be encrypted";
+        return "these are not the next payments to re-encrypt";
     }
     for (size_t i = 0; i < c->rekey.ciphers_count; i++) {
         struct span s = c->rekey.ciphers[i];
@@ -62,7 +62,7 @@ static const char *judge(const struct apply *a)
             continue;
         }
         if (keyring_number(s) != c->rekey.key || s.n > CIPHER_OVERHEAD_BYTES + TRANSFER_CIPHER_SIZE_MAX) {
-            return "what is encrypted says another key, or is too long";
+            return "the ciphertext names another key or is too long";
         }
     }
     return NULL;
@@ -94,7 +94,7 @@ static enum sg_err put_cipher(struct apply *a, size_t place, struct arena *scrat
     struct state_key id = key_text(TABLE_FOLDS, t.id);
     err = store_must(a->rows, &id, store_get_fold(a->rows, t.id, &fold));
     if (err == SG_OK && fold.seq != seq) {
-        err = store_corrupt(a->rows, &id, "id of another transfer");
+        err = store_corrupt(a->rows, &id, "the ID belongs to another payment");
     }
     if (err != SG_OK) {
         return err;

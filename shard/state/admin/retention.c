@@ -221,7 +221,7 @@ static enum sg_err remove_transfer(struct expiry *x, uint64_t seq, struct arena 
     struct state_key id = key_text(TABLE_FOLDS, t.id);
     err = store_must(a->rows, &id, store_get_fold(a->rows, t.id, &fold));
     if (err != SG_OK || fold.seq != seq || transfer_waits(row.state)) {
-        return err != SG_OK ? err : store_corrupt(a->rows, &id, "not the id of a transfer that has ended");
+        return err != SG_OK ? err : store_corrupt(a->rows, &id, "the ID is not that of a finished payment");
     }
     counters_remove(&a->counters, row.state, t.side, t.amount);
     if (row.returned != 0) {
@@ -393,11 +393,11 @@ static enum sg_err note_export(struct apply *a)
 
     if (now->file >= c->next_file || now->event >= c->next_event || now->inbound > c->inbound_count ||
         now->item > c->items_count) {
-        return apply_refuse(a, SG_INVALID, "no archive can have what is not there yet");
+        return apply_refuse(a, SG_INVALID, "the archive claims records that do not exist yet");
     }
     if (now->file <= known->file && now->event <= known->event && now->inbound <= known->inbound &&
         now->item <= known->item) {
-        return apply_same(a, "an archive that was made before has all of that");
+        return apply_same(a, "an earlier archive already covers these records");
     }
     known->file = now->file > known->file ? now->file : known->file;
     known->event = now->event > known->event ? now->event : known->event;
@@ -440,7 +440,7 @@ enum sg_err apply_expire(struct apply *a)
         err = items_expire(a, x.before_ms, may_go(&a->counters, &s).item, &x.left);
     }
     return err != SG_OK || a->has_effect ? err
-                                         : apply_same(a, "nothing has stood for %u days that may go", x.days);
+                                         : apply_same(a, "nothing older than %u days can be removed", x.days);
 }
 
 /* --- For an archive --------------------------------------------------------------------- */

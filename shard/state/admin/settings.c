@@ -13,7 +13,7 @@ static bool is_fit(struct apply *a, struct settings *s, char *why, size_t why_si
 {
     s->level = a->command->level;
     if (s->version == 0 || s->shard.routing_number.n != a->rows->group) {
-        (void)snprintf(why, why_size, "settings of another routing number or without a version");
+        (void)snprintf(why, why_size, "they belong to another routing number or have no version");
         return false;
     }
     return ach_settings_check(s, why, why_size) == SG_OK;
@@ -58,11 +58,11 @@ static enum sg_err note_waiting(struct apply *a, const struct settings *next)
 
 enum sg_err apply_settings(struct apply *a)
 {
-    char why[WHY_SIZE] = "not an encoding of settings";
+    char why[WHY_SIZE] = "they cannot be decoded";
     struct settings s;
     uint64_t current = a->counters.settings_version;
     if (a->command->settings.encoded.n > SETTINGS_SIZE_MAX_BYTES) {
-        return apply_refuse(a, SG_TOOBIG, "settings over %u bytes", SETTINGS_SIZE_MAX_BYTES);
+        return apply_refuse(a, SG_TOOBIG, "the settings are larger than %u bytes", SETTINGS_SIZE_MAX_BYTES);
     }
     enum sg_err err = settings_decode(a->command->settings.encoded, a->arena, &s);
     if (err == SG_UNSUPPORTED) {
@@ -70,14 +70,14 @@ enum sg_err apply_settings(struct apply *a)
         return state_newer(a->rows, why, 0, SPAN_NONE);
     }
     if (err != SG_OK || !is_fit(a, &s, why, sizeof(why))) {
-        return apply_refuse(a, SG_INVALID, "settings refused: %s", why);
+        return apply_refuse(a, SG_INVALID, "invalid settings: %s", why);
     }
     if (s.version < current) {
-        return apply_refuse(a, SG_CONFLICT, "settings version %llu is older than version %llu in use",
+        return apply_refuse(a, SG_CONFLICT, "settings version %llu is older than the current version, %llu",
                             (unsigned long long)s.version, (unsigned long long)current);
     }
     if (s.version == current) {
-        return apply_same(a, "settings version %llu is in use", (unsigned long long)current);
+        return apply_same(a, "settings version %llu is already in use", (unsigned long long)current);
     }
     err = hold_settings(a, &s);
     err = err == SG_OK ? note_waiting(a, &s) : err;

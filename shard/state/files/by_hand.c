@@ -22,7 +22,7 @@ static enum sg_err give_back(struct apply *a, struct file_row *f, struct span re
     if (f->resolve == FILE_RESOLVE_TAKEN) {
         f->resolve = FILE_RESOLVE_RESEND; /* Its copy is being withdrawn. A new attempt follows. */
     } else if (f->taken_ms == 0) {
-        return apply_same(a, "it is not taken");
+        return apply_same(a, "the file was not taken for delivery by hand");
     } else if (f->state != FILE_SEALED || answer_tells(f)) {
         return refuse(a, "give back", f,
                       "the bank has it. Record that with 'shardgate files resolve --as uploaded'");
@@ -63,14 +63,15 @@ enum sg_err apply_take(struct apply *a, struct file_row *f)
     struct span reason = apply_text(a, a->command->file.reason, REASON_SIZE_MAX);
     const char *why = NULL;
     if (a->command->level < LEVEL_STATUS || reason.n == 0) {
-        return apply_refuse(a, SG_INVALID, "taking a file needs format level %u and a reason", LEVEL_STATUS);
+        return apply_refuse(a, SG_INVALID, "taking a file needs format version %u and a reason",
+                            LEVEL_STATUS);
     }
     a->result.money = file_money(f);
     if (a->command->file.undo) {
         return give_back(a, f, reason);
     }
     if ((f->taken_ms != 0 && f->state == FILE_SEALED) || f->resolve == FILE_RESOLVE_TAKEN) {
-        return apply_same(a, "it was taken before: make sure that nobody else has delivered it");
+        return apply_same(a, "the file was already taken. Make sure that nobody else has delivered it");
     }
     enum sg_err err = facts_refuse_file(a, ACTION_TAKE, f, &why);
     if (f->is_withdrawn || f->is_stopped) {
@@ -93,7 +94,7 @@ static enum sg_err revive(struct apply *a, struct file_row *f)
     uint8_t indexes[16];
     enum sg_err err = rows_get(a->rows, key_span(&key), &value);
     if (err != SG_OK || value.n != 8) {
-        return err != SG_OK ? err : store_corrupt(a->rows, &key, "no index of an abandoned file");
+        return err != SG_OK ? err : store_corrupt(a->rows, &key, "invalid index of an abandoned file");
     }
     be64_put(indexes, be64_get(value.p));
     be64_put(indexes + 8, a->index);

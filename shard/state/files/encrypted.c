@@ -20,8 +20,7 @@ static enum sg_err get(struct rows *r, uint64_t file, struct encrypted_row *out)
         return err;
     }
     err = encrypted_row_decode(value, out);
-    return store_decoded(r, &key, "row of an encrypted file",
-                         err == SG_OK && out->file != file ? SG_INVALID : err);
+    return store_decoded(r, &key, "encrypted file row", err == SG_OK && out->file != file ? SG_INVALID : err);
 }
 
 static enum sg_err put(struct rows *r, const struct encrypted_row *row)
@@ -113,24 +112,24 @@ static const char *judge(const struct apply *a, const struct encrypted_row *row,
 {
     const struct command *c = a->command;
     if (digest_is_none(keys)) {
-        return "its endpoint wants it as it is";
+        return "its endpoint does not use encryption";
     }
     if (row->file != 0 && is_whole(row) && is_for(row, keys) && !FAULT_BUG("encrypted-anew")) {
-        return "it is encrypted already, and every attempt sends the same bytes";
+        return "it is already encrypted, and every attempt sends the same bytes";
     }
     if (c->file.size_bytes == 0 || c->file.size_bytes > ENCRYPTED_SIZE_MAX_BYTES || c->file.data.n == 0 ||
         c->file.from > c->file.size_bytes || c->file.data.n > c->file.size_bytes - c->file.from) {
-        return "a piece lies within its file";
+        return "the piece lies outside the file";
     }
     if (c->file.from == 0) {
         return c->file.settings_version == a->counters.settings_version
                    ? NULL
-                   : "other settings came into force while it was encrypted";
+                   : "the settings changed while it was being encrypted";
     }
     bool is_next = row->file != 0 && c->file.attempt == row->index && c->file.from == row->stored_bytes &&
                    c->file.size_bytes == row->size_bytes && is_for(row, keys) &&
                    memcmp(&c->file.sha256, &row->sha256, sizeof row->sha256) == 0;
-    return is_next ? NULL : "it is not the next piece of what is being stored";
+    return is_next ? NULL : "the piece is out of order";
 }
 
 /* The last piece is there only with the right bytes before it. */
@@ -140,8 +139,9 @@ static const char *judge_last(const struct apply *a, const struct encrypted_row 
     struct sha256_part hashed = c->file.from == 0 ? sha256_begin() : row->hashed;
     sha256_add(&hashed, c->file.data);
     struct sha256 sha256 = sha256_end(&hashed);
-    return memcmp(&sha256, &c->file.sha256, sizeof sha256) == 0 ? NULL
-                                                                : "its pieces are not what was encrypted";
+    return memcmp(&sha256, &c->file.sha256, sizeof sha256) == 0
+               ? NULL
+               : "the stored pieces do not match its SHA-256";
 }
 
 /* What was made before, and is not whole or for other keys, counts no more. A T that was written of it can be
@@ -182,7 +182,7 @@ enum sg_err apply_encrypted(struct apply *a, struct file_row *f)
     struct encrypted_row row = {.file = 0};
     struct digest keys;
     if (f->state != FILE_SEALED && f->state != FILE_CLAIMED) {
-        return upload_refuse(a, f, "encrypted");
+        return upload_refuse(a, f, "store the encrypted file");
     }
     enum sg_err err = get(a->rows, f->seal.file, &row);
     if (err == SG_OK || err == SG_NOTFOUND) {
@@ -196,7 +196,7 @@ enum sg_err apply_encrypted(struct apply *a, struct file_row *f)
         why = judge_last(a, &row);
     }
     if (why != NULL) {
-        return apply_refuse(a, SG_CONFLICT, "encrypted refused: %s", why);
+        return apply_refuse(a, SG_CONFLICT, "cannot store the encrypted file: %s", why);
     }
     if (c->file.from == 0) {
         err = begin(a, f, &row, &keys);
@@ -223,7 +223,7 @@ enum sg_err encrypted_claim(struct apply *a, struct file_row *f, const char **wh
     }
     err = get(a->rows, f->seal.file, &row);
     if (err == SG_NOTFOUND || (err == SG_OK && !(is_whole(&row) && is_for(&row, &keys)))) {
-        *why = "it is not encrypted for the endpoint's keys yet";
+        *why = "it is not encrypted with the endpoint's keys yet";
         return SG_OK;
     }
     f->encrypted = row.index;
@@ -268,7 +268,7 @@ enum sg_err state_encrypted_bytes(struct rows *r, uint64_t file, struct bytes *o
     if (err == SG_OK) {
         struct sha256 sha256 = sha256_of(span_bytes(out));
         bool is_same = memcmp(&sha256, &row.sha256, sizeof sha256) == 0;
-        err = is_same ? SG_OK : store_corrupt(r, &key, "an encrypted file is not what it was");
+        err = is_same ? SG_OK : store_corrupt(r, &key, "the encrypted file does not match its SHA-256");
     }
     return err;
 }

@@ -34,7 +34,7 @@ static enum sg_err check_fold(struct rows *r, const struct transfer *t, uint64_t
     if (err != SG_OK) {
         return err;
     }
-    return fold.seq == seq ? SG_OK : store_corrupt(r, &key, "id of another transfer");
+    return fold.seq == seq ? SG_OK : store_corrupt(r, &key, "the ID belongs to another payment");
 }
 
 struct processing member_processing(const struct window_row *w, const struct command_seal *seal,
@@ -68,19 +68,20 @@ static enum sg_err is_in_vain(struct rows *r, const struct settings *s, const st
     *in_vain = true;
     /* A payment that has not named its prenote does not need it: without one it would have gone at once. */
     if (original->state == TRANSFER_CANCELLED && row->prenote.n == 0) {
-        (void)snprintf(why, WHY_SIZE, "%s: this never went after all: cancel what is about it",
+        (void)snprintf(why, WHY_SIZE, "%s: the original payment was never sent. Cancel this payment",
                        transfer_original_key(t));
     } else if (original->returned != 0 && t->retries.n + t->corrects.n == 0) {
-        (void)snprintf(why, WHY_SIZE, "%s: this came back from its bank meanwhile: cancel what is about it",
+        (void)snprintf(why, WHY_SIZE, "%s: the original payment has since been returned. Cancel this payment",
                        transfer_original_key(t));
     } else if (original->doubts_count > 0 && t->reverses.n > 0) {
         (void)snprintf(why, WHY_SIZE, "reverses: %s", REVERSAL_DOUBTED);
     } else if (original->changed != 0 && t->after_prenote.n > 0) {
-        (void)snprintf(why, WHY_SIZE, "after_prenote: cancel this; %s", REVERSAL_PRENOTE_CHANGED);
+        (void)snprintf(why, WHY_SIZE, "after_prenote: cancel this payment because %s",
+                       REVERSAL_PRENOTE_CHANGED);
     } else if (is_late) {
         (void)snprintf(why, WHY_SIZE,
-                       "dishonors: the banking days for it are over: cancel it, and have your bank settle "
-                       "the return with the other one");
+                       "dishonors: the deadline has passed. Cancel this entry, and ask your bank to settle "
+                       "the return with the receiving bank");
     } else {
         *in_vain = false;
     }

@@ -11,12 +11,12 @@
 
 enum sg_err upload_refuse(struct apply *a, const struct file_row *f, const char *what)
 {
-    const char *note = f->cancel_wanted ? ", its cancel is under way" : "";
-    note = f->resolve != FILE_RESOLVE_NONE ? ", it is being resolved as " : note;
+    const char *note = f->cancel_wanted ? " and is being canceled" : "";
+    note = f->resolve != FILE_RESOLVE_NONE ? " and is being resolved as " : note;
     a->result.file = f->seal.file;
-    return apply_refuse(a, SG_CONFLICT, "%s refused: file " SPAN_FMT " is %s%s%s", what,
-                        SPAN_ARG(f->seal.name), file_state_name(f->state), note,
-                        file_resolve_name(f->resolve));
+    return apply_refuse(a, SG_CONFLICT, "cannot %s: file " SPAN_FMT " is %s%s%s", what,
+                        SPAN_ARG(f->seal.name), f->state == FILE_HOLD ? "on hold" : file_state_name(f->state),
+                        note, file_resolve_name(f->resolve));
 }
 
 enum sg_err file_get_attempt(struct apply *a, const struct file_row *f, uint64_t attempt,
@@ -81,7 +81,7 @@ static enum sg_err cancel_member(struct apply *a, uint64_t seq, struct arena *sc
         return err;
     }
     if (row.state != TRANSFER_SEALED) {
-        return store_corrupt(a->rows, &key, "not the transfer of a sealed file");
+        return store_corrupt(a->rows, &key, "a payment of a sealed file is not sealed");
     }
     row.cancelled_index = a->index;
     transfer_move(&row, TRANSFER_CANCELLED);
@@ -99,7 +99,7 @@ static enum sg_err cancel_members(struct apply *a, const struct file_row *f)
     enum sg_err err =
         store_must(a->rows, &key, store_get_members(a->rows, f->seal.file, a->arena, &members, &count));
     if (err == SG_OK && count != f->seal.totals.entries) {
-        err = store_corrupt(a->rows, &key, "not as many members as its file has entries");
+        err = store_corrupt(a->rows, &key, "the number of payments does not match the file's entry count");
     }
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         err = cancel_member(a, members[i], &scratch);

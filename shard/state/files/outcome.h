@@ -8,14 +8,14 @@
 
 #include "shard/state/rows/effect.h"
 
-/* The reason stored with a file that answer_hold() puts on hold. */
+/* The reason stored with a file that answer_hold() puts on hold. Stored text: it must not change. */
 #define FILE_WAS_THERE "the bank says that it has this file from an earlier attempt"
 
 #define FILE_WITHDRAWN                                                                                       \
     "it was withdrawn, and its payments have returned to the queue ('shardgate files show' names their new " \
     "file)"
 
-/* Refuse the command "what" because the file's state does not allow it. */
+/* Refuse with "cannot WHAT", because the file's state does not allow it. */
 enum sg_err upload_refuse(struct apply *a, const struct file_row *f, const char *what);
 /* Read an attempt that the file refers to. A missing row is SG_CORRUPT. */
 MUST_USE enum sg_err file_get_attempt(struct apply *a, const struct file_row *f, uint64_t attempt,

@@ -19,7 +19,7 @@ enum sg_err partner_judge(struct apply *a, const struct settings *s, const struc
     }
     enum sg_err err = store_has(a->rows, key_text(TABLE_FILE_NAMES, span_str(name)), &found);
     if (err == SG_OK && found) {
-        *conflict = "a file with the name of its totals file exists already";
+        *conflict = "the name of its totals file is already in use";
     }
     return err;
 }

@@ -16,25 +16,26 @@ static const char *judge_pushing(const struct apply *a, const struct file_row *f
                                  const struct attempt_row *attempt)
 {
     if (!push_is_once(attempt)) {
-        return "an attempt of class full needs none";
+        return "an endpoint of class full does not need this step";
     }
     if (attempt->pushed) {
-        return "it was pushed before: it can only be looked for";
+        return "this attempt already sent the file, and may only check for it now";
     }
     if (f->cancel_wanted) {
-        return "it is being taken back";
+        return "the file is being withdrawn";
     }
     if (file_is_fenced(f)) {
         return "the file is fenced";
     }
     if (attempt->promise == BANK_CLASS_HOLD) {
-        return f->state == FILE_STAGED && attempt->attempt == f->staged_attempt ? NULL
-                                                                                : "it is not what is staged";
+        return f->state == FILE_STAGED && attempt->attempt == f->staged_attempt
+                   ? NULL
+                   : "this is not the staged attempt";
     }
     /* As with STAGED: a claim of an older term must never become the token. */
     return f->state == FILE_CLAIMED && attempt->attempt == f->attempt && f->claim_term == a->term
                ? NULL
-               : "it is not the newest claim of this term";
+               : "this is not the newest attempt of this term";
 }
 
 /* From here on one push of this attempt may reach the bank, at any time, and none but that one.
@@ -45,17 +46,17 @@ enum sg_err apply_pushing(struct apply *a, struct file_row *f)
     uint64_t number = a->command->file.attempt;
     enum sg_err err = attempt_get(a->rows, f->seal.file, number, &attempt);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_CONFLICT, "pushing refused: there is no such attempt");
+        return apply_refuse(a, SG_CONFLICT, "cannot start the delivery: there is no such attempt");
     }
     if (err != SG_OK) {
         return err;
     }
     const char *why = judge_pushing(a, f, &attempt);
     if (why != NULL) {
-        return apply_refuse(a, SG_CONFLICT, "pushing refused: %s", why);
+        return apply_refuse(a, SG_CONFLICT, "cannot start the delivery: %s", why);
     }
     bool held = false;
-    err = hold_refuse(a, f, "pushing", &held);
+    err = hold_refuse(a, f, "start the delivery", &held);
     if (err != SG_OK || held) {
         return err;
     }
@@ -90,7 +91,7 @@ enum sg_err cancel_staged(struct apply *a, struct file_row *f)
         return file_want_cancel(a, f, a->command->file.reason);
     }
     if (f->cancel_wanted) {
-        return apply_same(a, "its cancel is under way");
+        return apply_same(a, "the file is already being canceled");
     }
     if (file_is_acknowledged(f)) {
         return answer_refuse(a, f, "cancel");
@@ -98,7 +99,7 @@ enum sg_err cancel_staged(struct apply *a, struct file_row *f)
     if (f->pushing_ms != 0) {
         return apply_refuse(a, SG_CONFLICT,
                             "too late: file " SPAN_FMT
-                            " is being given to the bank; should it end on hold, resolve it then",
+                            " is being delivered to the bank. If it ends up on hold, resolve it then",
                             SPAN_ARG(f->seal.name));
     }
     return file_want_cancel(a, f, a->command->file.reason);
@@ -110,32 +111,31 @@ enum sg_err cancel_staged(struct apply *a, struct file_row *f)
 static const char *judge_resend(const struct file_row *f)
 {
     const char *told =
-        f->is_told ? "the bank has told of payments in it: it has them, and could pay them twice" : NULL;
+        f->is_told ? "the bank has reported payments in it, so it has them and could pay them twice" : NULL;
     if (f->stays) {
-        return "its stream has upload: never, and sends nothing";
+        return "its stream has upload: never";
     }
     if (f->requeued.count > 0 && !FAULT_BUG("resent-after-requeue")) {
-        return "payments of it were put into another file, and would be paid twice";
+        return "some of its payments were requeued into another file, and would be paid twice";
     }
     if (file_is_acknowledged(f)) {
-        return "the bank says that it has it, and could pay it twice";
+        return "the bank reports that it has the file, and could pay it twice";
     }
     switch (f->state) {
     case FILE_SEALED:
     case FILE_CLAIMED:
     case FILE_STAGED:
-        return "it is on its way to the bank by itself; look again when it is uploaded or on hold";
+        return "its upload is still in progress. Wait until it is uploaded or on hold";
     case FILE_ABANDONED:
-        return "its transfers are cancelled: submit those that must still go with new ids";
+        return "its payments were canceled. Submit those that must still be paid with new IDs";
     case FILE_HOLD:
-        return f->attempts_count > 0
-                   ? told
-                   : "it was never sent: its window is on hold, 'shardgate windows release' "
-                     "lets it go";
+        return f->attempts_count > 0 ? told
+                                     : "it was never sent because its window is on hold. Send it with "
+                                       "'shardgate windows release'";
     case FILE_UPLOADED:
         /* That its totals file is there, too, is our own knowledge and not the bank's word. */
         return f->confirmed_ms != 0 && !f->confirmed_by_totals
-                   ? "the bank has confirmed that it has it, and could pay it twice"
+                   ? "the bank has confirmed that it has the file, and could pay it twice"
                    : told;
     case FILE_STATES:
         break;
@@ -158,10 +158,12 @@ enum sg_err apply_resend(struct apply *a, struct file_row *f)
     struct span reason = apply_text(a, a->command->file.reason, REASON_SIZE_MAX);
     if (reason.n == 0) {
         return apply_refuse(a, SG_INVALID,
-                            "resend refused: say who at the bank has said that it has nothing");
+                            "cannot resend the file without a reason. Use --reason to record who at the bank "
+                            "confirmed that it did not arrive");
     }
     if (span_eq(reason, f->resent)) {
-        return apply_same(a, "for this reason it was sent again already; for another time say another one");
+        return apply_same(
+            a, "the file was already resent for this reason. To send it once more, give a different reason");
     }
     const char *why = NULL;
     enum sg_err err = ask_resend(a, f, &why);
@@ -169,8 +171,9 @@ enum sg_err apply_resend(struct apply *a, struct file_row *f)
         return err;
     }
     if (why != NULL) {
-        return apply_refuse(a, SG_CONFLICT, "resend refused: file " SPAN_FMT " is %s: %s",
-                            SPAN_ARG(f->seal.name), file_state_name(f->state), why);
+        return apply_refuse(a, SG_CONFLICT, "cannot resend file " SPAN_FMT " (%s): %s",
+                            SPAN_ARG(f->seal.name),
+                            f->state == FILE_HOLD ? "on hold" : file_state_name(f->state), why);
     }
     a->result.money = file_money(f);
     f->resent = reason;
@@ -204,7 +207,7 @@ enum sg_err apply_promise(struct apply *a)
         return err;
     }
     if (found == BANK_CLASS_UNKNOWN || found == row.promise) {
-        return apply_same(a, "the endpoint is of class %s already", bank_class_name(row.promise));
+        return apply_same(a, "the endpoint's class is already %s", bank_class_name(row.promise));
     }
     const char *was = bank_class_name(row.promise);
     row = (struct promise_row){.promise = found,

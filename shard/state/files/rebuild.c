@@ -97,7 +97,7 @@ static enum sg_err load_entries(struct rows *r, struct arena *a, struct file_reb
         if (t.cipher.n > 0) {
             err = SG_NOKEY; /* Nobody gave a keyring. */
         } else if (!is_as_sealed(b, &source.row, &t, i, &effective)) {
-            err = differs(why, why_size, "a transfer is not as it was sealed");
+            err = differs(why, why_size, "a payment has changed since it was sealed");
         } else {
             const struct ach_entry whole = {.transfer = &t,
                                             .seq = source.row.seq,
@@ -151,7 +151,7 @@ static enum sg_err build(struct rows *r, struct file_rebuild *b, struct bytes *o
     struct file_source source;
     ach_order(&b->settings, b->entries, b->count);
     if (!is_in_order(b)) {
-        return differs(why, why_size, "its members are not in the file's order");
+        return differs(why, why_size, "its payments are out of order");
     }
     header.creation_minute ^= FAULT_BUG("builds-otherwise") ? 1 : 0;
     file_source_init(&source, r);
@@ -162,13 +162,13 @@ static enum sg_err build(struct rows *r, struct file_rebuild *b, struct bytes *o
         return err;
     }
     if (err != SG_OK) {
-        return differs(why, why_size, "it cannot be built from its transfers");
+        return differs(why, why_size, "it cannot be rebuilt from its payments");
     }
     if (!totals_match(seal, &totals)) {
-        return differs(why, why_size, "built again, its totals are not the sealed ones");
+        return differs(why, why_size, "the rebuilt totals differ from the sealed ones");
     }
     if (!is_sealed(&b->file, span_bytes(out))) {
-        return differs(why, why_size, "built again, its bytes are not the sealed ones");
+        return differs(why, why_size, "the rebuilt bytes differ from the sealed ones");
     }
     return SG_OK;
 }
@@ -189,7 +189,7 @@ static enum sg_err build_totals(struct rows *r, const struct file_row *f, struct
     }
     if (totals_text(&settings, &payments.seal, out, why, why_size) != SG_OK ||
         !is_sealed(f, span_bytes(out))) {
-        return differs(why, why_size, "written again, the totals are not the sealed ones");
+        return differs(why, why_size, "the rebuilt totals file differs from the sealed one");
     }
     return SG_OK;
 }
@@ -202,7 +202,8 @@ enum sg_err state_file_rebuild(struct rows *r, uint64_t file, struct bytes *out,
     (void)snprintf(why, why_size, "%s", "");
     enum sg_err err = load(r, file, &arena, &b);
     if (err == SG_OK && file_level(&b.file) < r->level_built_min) {
-        (void)snprintf(why, why_size, "this program builds no files of level %u", file_level(&b.file));
+        (void)snprintf(why, why_size, "this release cannot build files of format version %u",
+                       file_level(&b.file));
         err = SG_UNSUPPORTED;
     }
     if (err == SG_OK && b.file.totals_of != 0) {
@@ -215,7 +216,7 @@ enum sg_err state_file_rebuild(struct rows *r, uint64_t file, struct bytes *out,
         bytes_clear(out);
     }
     if (err == SG_NOKEY) {
-        (void)snprintf(why, why_size, "its payments are encrypted with a key that is not here");
+        (void)snprintf(why, why_size, "its payments are encrypted with a key that is not available");
     }
     arena_release(&arena);
     return err;

@@ -56,7 +56,7 @@ static bool is_told(const struct receipt *list, size_t count, struct span file)
 static struct span sentence_of(const struct event_row *e, struct arena *a)
 {
     struct bytes text = BYTES_NONE;
-    event_sentence(e, &text);
+    event_show(e, NULL, &text);
     struct span out = arena_dup(a, span_bytes(&text));
     bytes_release(&text);
     return out;
@@ -128,7 +128,7 @@ static enum sg_err of_payment(struct rows *r, const struct event_row *e, struct 
     **out = (struct receipt){.kind = is_cancelled ? RECEIPT_CANCELLED : RECEIPT_INVALID,
                              .file = n.file,
                              .shard_key = n.key,
-                             .reason = span_str(arena_printf(a, "payment %" PRIu64 " does not go: %.*s",
+                             .reason = span_str(arena_printf(a, "payment %" PRIu64 " will not be sent: %.*s",
                                                              n.place, (int)why.n, (const char *)why.p)),
                              .time_ms = e->time_ms};
     return SG_OK;

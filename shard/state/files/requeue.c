@@ -18,28 +18,25 @@
 /* The rules before LEVEL_STATUS. By the bank's own word, or by what a person says that it has written. Who is wrong here pays twice. */
 static const char *judge_answer(const struct file_row *f, bool is_named, bool is_said)
 {
-    const char *told =
-        !is_named && f->is_told
-            ? "the bank has told of payments in it: name those that it has rejected (--entries)"
-            : NULL;
+    const char *told = !is_named && f->is_told
+                           ? "the bank has reported payments in it. Name the rejected ones with --entries"
+                           : NULL;
     switch (f->answer) {
     case FILE_ANSWER_ACKNOWLEDGED:
         return "the bank has accepted it, and would pay twice";
     case FILE_ANSWER_PENDED:
-        return "the bank has it, and has yet to decide";
+        return "the bank has it and has not decided yet";
     case FILE_ANSWER_PARTLY:
         return is_named ? NULL
-                        : "the bank has accepted the rest of it: name those that it has not (--entries)";
+                        : "the bank has accepted part of it. Name the rejected payments with --entries";
     case FILE_ANSWER_REJECTED:
-        return f->resent.n > 0 && !is_said ? "it was sent more than once: ask the bank which time it means, "
-                                             "and say what it has written "
-                                             "(--reason)"
+        return f->resent.n > 0 && !is_said ? "it was sent more than once. Ask the bank which upload it "
+                                             "rejected, and record the answer with --reason"
                                            : told;
     case FILE_ANSWER_NONE:
-        return is_said
-                   ? told
-                   : "the bank has not rejected it, as far as is known here: if it has written so to you, "
-                     "say what (--reason)";
+        return is_said ? told
+                       : "no rejection is recorded. If the bank has told you that it rejected the file, "
+                         "record its words with --reason";
     case FILE_ANSWERS:
         break;
     }
@@ -49,20 +46,21 @@ static const char *judge_answer(const struct file_row *f, bool is_named, bool is
 static const char *judge_file(const struct file_row *f, bool is_named, bool is_said)
 {
     if (f->totals_of != 0) {
-        return "it tells the totals of another file, and has no payments";
+        return "it is the totals file of another file, and has no payments";
     }
     if (f->stays) {
-        return "its stream has upload: never, and no bank has seen it";
+        return "its stream has upload: never, so no bank has seen it";
     }
     switch (f->state) {
     case FILE_SEALED:
     case FILE_CLAIMED:
     case FILE_STAGED:
-        return "it is on its way to the bank; 'shardgate files cancel' stops it";
+        return "its upload is still in progress. To stop it, use 'shardgate files cancel'";
     case FILE_HOLD:
-        return "say first what the bank has: 'shardgate files resolve --as uploaded', if it got the file";
+        return "it is on hold. If the bank received it, first record that with 'shardgate files resolve --as "
+               "uploaded'";
     case FILE_ABANDONED:
-        return "its transfers are cancelled: submit those that must still go with new ids";
+        return "its payments were canceled. Submit those that must still be paid with new IDs";
     case FILE_UPLOADED:
         return FAULT_BUG("requeue-unasked") ? NULL : judge_answer(f, is_named, is_said);
     case FILE_STATES:
@@ -121,7 +119,7 @@ static enum sg_err judge_whole(struct apply *a, const struct requeuer *q, const 
     bool is_split = f->state == FILE_UPLOADED && f->answer != FILE_ANSWER_ACKNOWLEDGED &&
                     (f->answer == FILE_ANSWER_PARTLY || facts.file.is_forwarded);
     *why = err != SG_OK ? NULL
-           : is_split   ? "the bank has taken payments of it. Name those that it rejected with --entries"
+           : is_split   ? "the bank has accepted some of its payments. Name the rejected ones with --entries"
                         : requeue_refusal(q, &facts, a->arena);
     return err;
 }
@@ -144,8 +142,8 @@ static enum sg_err judge_named(struct apply *a, const struct requeuer *q, const 
         }
         if (err == SG_NOTFOUND || refusal != NULL) {
             *why = arena_printf(a->arena,
-                                err == SG_OK ? "the bank has told of transfer %" PRIu64 ", and has it"
-                                             : "transfer %" PRIu64 " is not in it",
+                                err == SG_OK ? "the bank has reported payment %" PRIu64 ", so it has it"
+                                             : "payment %" PRIu64 " is not in this file",
                                 members[i]);
             return SG_OK;
         }
@@ -284,7 +282,7 @@ static enum sg_err begun_get(struct rows *r, uint64_t file, struct arena *a, str
         return err;
     }
     if (value.n < 9 || value.n - 9 < value.p[8]) {
-        return store_corrupt(r, &key, "no place in a file whose payments are put back");
+        return store_corrupt(r, &key, "invalid position in a file that is being requeued");
     }
     value = arena_dup(a, value);
     *out = (struct begun){.place = be64_get(value.p),
@@ -307,7 +305,8 @@ static enum sg_err go_on(struct apply *a, const struct requeuer *q, struct file_
     enum sg_err err =
         store_must(a->rows, &key, store_get_members_at(a->rows, f->seal.file, b->place, a->arena, &members));
     if (err != SG_OK || b->place < members.first || b->place - members.first >= members.count) {
-        return err == SG_OK ? store_corrupt(a->rows, &key, "not as many members as its file has entries")
+        return err == SG_OK ? store_corrupt(a->rows, &key,
+                                            "the number of payments does not match the file's entry count")
                             : err;
     }
     size_t at = (size_t)(b->place - members.first);
@@ -375,7 +374,7 @@ static enum sg_err step(struct apply *a, struct file_row *f)
     struct begun b = {0};
     enum sg_err err = begun_get(a->rows, f->seal.file, a->arena, &b);
     if (err == SG_NOTFOUND || (err == SG_OK && b.place != a->command->requeue.from)) {
-        return apply_refuse(a, SG_CONFLICT, "the payments of this file have not come to this step");
+        return apply_refuse(a, SG_CONFLICT, "this requeue step is out of order");
     }
     struct requeuer q;
     const char *why = NULL;
@@ -420,7 +419,7 @@ enum sg_err apply_requeue(struct apply *a)
     struct span by = apply_text(a, c->by, CALLER_SIZE - 1);
     err = requeue_is_open(a->rows, c->requeue.file, &is_open);
     if (err != SG_OK || is_open || file_is_requeued(&f)) {
-        return err == SG_OK ? apply_same(a, "its payments wait for the next file already") : err;
+        return err == SG_OK ? apply_same(a, "its payments are already requeued") : err;
     }
     /* Where the bank has rejected the file or a part of it, naming entries says which ones. */
     bool is_answered =
@@ -436,11 +435,11 @@ enum sg_err apply_requeue(struct apply *a)
     }
     if (err != SG_OK || why != NULL) {
         return err != SG_OK ? err
-                            : apply_refuse(a, SG_CONFLICT, "requeue refused: file " SPAN_FMT ": %s",
+                            : apply_refuse(a, SG_CONFLICT, "cannot requeue file " SPAN_FMT ": %s",
                                            SPAN_ARG(f.seal.name), why);
     }
     if (is_named) {
-        return left == 0 ? apply_same(a, "these wait for the next file already")
+        return left == 0 ? apply_same(a, "these payments are already requeued")
                          : requeue_named(a, &q, &f, reason, by);
     }
     struct begun b = {.place = 0, .by = by, .reason = reason};

@@ -13,6 +13,7 @@
 #include "shard/state/rows/counters.h"
 #include "shard/state/rows/life.h"
 #include "shard/state/rows/modifier.h"
+#include "shard/state/rows/reason_show.h"
 #include "shard/state/transfers/reversal.h"
 #include "shard/state/transfers/waiting.h"
 
@@ -56,7 +57,7 @@ static enum sg_err seal_judge_draft(struct apply *a, struct seal_work *s)
     if (err == SG_OK) {
         s->conflict = "another file is being sealed in steps";
     } else if (err == SG_NOTFOUND && s->seal->in_steps && s->level < LEVEL_SEAL_STEPS) {
-        s->conflict = "no file is sealed in steps under this level";
+        s->conflict = "this format version cannot seal a file in steps";
     }
     return err == SG_NOTFOUND ? SG_OK : err;
 }
@@ -104,23 +105,23 @@ static bool is_file_name(struct span name)
 static const char *judge_numbers(const struct apply *a, const struct command_seal *s)
 {
     if (s->file != a->counters.next_file) {
-        return "not the next file number";
+        return "its number is not the next file number";
     }
     bool is_named =
         s->in_steps ? s->totals.entries >= s->members_count : s->totals.entries == s->members_count;
     if (s->members_count == 0 || !is_named || s->totals.entries > FILE_LINES_MAX) {
-        return "a file has at least one entry, and one entry for each member";
+        return "it needs at least one entry, and exactly one for each payment";
     }
     if (s->size_bytes == 0 || s->totals.batches == 0 || s->totals.lines == 0 ||
         s->creation_minute >= 24 * 60) {
-        return "no file has such a size, batches, lines or creation time";
+        return "its size, batch count, line count or creation time is invalid";
     }
     if (s->creation_day.n < day_of(EFFECTIVE_YEAR_MIN, 1, 1).n ||
         s->creation_day.n > day_of(EFFECTIVE_YEAR_MAX, 12, 31).n) {
-        return "creation day not in 2000 to 2099";
+        return "its creation date is not in the years 2000 to 2099";
     }
     if (!is_file_name(s->name)) {
-        return "file name empty, hidden or not plain characters";
+        return "its name is empty, starts with a dot or has invalid characters";
     }
     return NULL;
 }
@@ -129,14 +130,16 @@ static const char *judge_numbers(const struct apply *a, const struct command_sea
 static const char *judge_trace(const struct apply *a, const struct command_seal *s, uint32_t floor)
 {
     if (s->trace_last != 0) { /* Its members say them: judge_member(). */
-        return a->command->level >= LEVEL_KEPT_TRACES ? NULL : "no trace numbers are kept under this level";
+        return a->command->level >= LEVEL_KEPT_TRACES
+                   ? NULL
+                   : "this format version cannot keep submitted trace numbers";
     }
     uint32_t next = a->counters.next_trace > floor ? a->counters.next_trace : floor;
     uint64_t room = (uint64_t)TRACE_SEQUENCE_MAX - next + 1;
     uint64_t wanted = (uint64_t)s->totals.entries + s->offsets_count;
     uint32_t start = wanted <= room ? next : floor;
     if (s->trace_start != start) {
-        return "trace numbers do not start where the last file ended";
+        return "its trace numbers do not start where the last file ended";
     }
     return NULL;
 }
@@ -149,7 +152,7 @@ static enum sg_err judge_time(const struct apply *a, struct seal_work *s)
     enum sg_err err = state_sealing_not_before(a->rows, &s->window, &not_before_ms);
     if (err == SG_OK && a->command->level >= LEVEL_WRITTEN &&
         (a->command->time_ms < not_before_ms || s->seal->creation_day.n < s->window.processing_day.n)) {
-        s->conflict = "it is dated before its window's close or before the last file";
+        s->conflict = "it is dated before its window closed or before the last file";
     }
     return err;
 }
@@ -160,7 +163,7 @@ static const char *judge_window(const struct command_seal *s, const struct windo
         return "its window is not being sealed";
     }
     if (s->settings_version != w->settings_version) {
-        return "not the settings of its window";
+        return "it was not built with its window's settings";
     }
     return NULL;
 }
@@ -199,11 +202,11 @@ static enum sg_err judge_keys(struct apply *a, struct seal_work *s)
     }
     uint64_t bit = modifier_bit(s->seal->modifier);
     if (found) {
-        s->conflict = "a file of this name exists already";
+        s->conflict = "a file with this name already exists";
     } else if (bit == 0 || (s->modifiers & bit) != 0) {
-        s->conflict = "file ID modifier not A-Z or 0-9, or used already on this creation day";
+        s->conflict = "its file ID modifier is not A-Z or 0-9, or was already used on this creation date";
     } else if (!s->seal->in_steps && has_duplicates(a, s->seal)) { /* Else judge_member() sees to it. */
-        s->conflict = "a transfer is in it twice";
+        s->conflict = "a payment is in it twice";
     }
     return SG_OK;
 }
@@ -344,7 +347,7 @@ static const char *judge_offsets(const struct seal_work *s)
     bool is_balanced = s->settings.shard.balanced && f->totals.debit.n + f->totals.credit.n > 0;
     bool fits = is_balanced ? f->offsets_count >= 1 && f->offsets_count <= f->totals.batches
                             : f->offsets_count == 0 && f->offsets_hash == 0;
-    return fits ? NULL : "it has not the offset entries that its settings ask for";
+    return fits ? NULL : "it lacks the offset entries that its settings require";
 }
 
 static enum sg_err judge(struct apply *a, struct seal_work *s)
@@ -364,7 +367,7 @@ static enum sg_err judge(struct apply *a, struct seal_work *s)
         err = store_get_window_settings(a->rows, &s->window, s->level, a->arena, &s->settings);
     }
     if (err == SG_OK && s->conflict == NULL && !stream_take(&s->settings, s->seal->stream)) {
-        s->conflict = "not of a stream of its window's settings";
+        s->conflict = "its stream is not in its window's settings";
     }
     if (err == SG_OK && s->conflict == NULL) {
         s->conflict = judge_trace(a, s->seal, member_trace_floor(&s->settings.shard));
@@ -563,7 +566,7 @@ enum sg_err apply_seal(struct apply *a)
                           .level = a->command->level};
     enum sg_err err = store_get_window(a->rows, &s.seal->window, &s.window);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_CONFLICT, "file refused: window %s was not closed",
+        return apply_refuse(a, SG_CONFLICT, "cannot seal the file: window %s was not closed",
                             apply_window_text(a, &s.seal->window));
     }
     if (err == SG_OK) {
@@ -576,7 +579,8 @@ enum sg_err apply_seal(struct apply *a)
         return err;
     }
     if (s.conflict != NULL) {
-        return apply_refuse(a, SG_CONFLICT, "file refused: %s", s.conflict);
+        return apply_refuse(a, SG_CONFLICT, "cannot seal the file: %s",
+                            reason_shown(span_str(s.conflict), a->arena));
     }
     return s.seal->in_steps ? seal_make_draft(a, &s) : seal_at_once(a, &s);
 }
@@ -597,7 +601,7 @@ static enum sg_err load_draft(struct apply *a, const struct draft_row *d, uint32
     enum sg_err err =
         store_must(a->rows, &key, store_get_members_at(a->rows, d->seal.file, from, a->arena, members));
     if (err == SG_OK && (from < members->first || from - members->first >= members->count)) {
-        err = store_corrupt(a->rows, &key, "not as many members as its row has");
+        err = store_corrupt(a->rows, &key, "the number of payments does not match the file's row");
     }
     if (err == SG_OK && from > 0 && from == d->judged_count) {
         err = store_must(a->rows, &key,
@@ -641,7 +645,7 @@ static enum sg_err drop_draft(struct apply *a, struct draft_row *d, const char *
     if (err != SG_OK) {
         return err;
     }
-    a->result.reason = is_wrong ? reason : SPAN_NONE;
+    a->result.reason = is_wrong ? span_str(reason_shown(reason, a->arena)) : SPAN_NONE;
     return apply_event(a, EVENT_FILE_REFUSED, d->seal.name, EVENT_FIELDS(event_span("reason", reason)));
 }
 
@@ -714,7 +718,7 @@ enum sg_err apply_seal_step(struct apply *a)
     uint32_t from = !is_there ? 0 : names ? d.members_count : d.judged_count + d.marked_count;
     if (err == SG_NOTFOUND ||
         (err == SG_OK && (!is_there || from != c->seal_step.from || (names && (is_named || d.dropped))))) {
-        return apply_refuse(a, SG_CONFLICT, "the file that is being sealed has not come to this step");
+        return apply_refuse(a, SG_CONFLICT, "this sealing step is out of order");
     }
     if (err != SG_OK || d.dropped) {
         return err == SG_OK ? clear_draft(a, &d) : err;

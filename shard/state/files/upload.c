@@ -20,21 +20,22 @@
 static enum sg_err apply_claim(struct apply *a, struct file_row *f)
 {
     if (!file_can_move(f, FILE_CLAIMED) || f->cancel_wanted || f->stays || file_is_fenced(f)) {
-        return upload_refuse(a, f, "claim");
+        return upload_refuse(a, f, "start the upload");
     }
     if (file_waits(f)) {
-        return apply_refuse(a, SG_CONFLICT, "claim refused: file %" PRIu64 " must be at the bank first",
+        return apply_refuse(a, SG_CONFLICT,
+                            "cannot start the upload: file %" PRIu64 " must reach the bank first",
                             f->waits_for);
     }
     const char *why = NULL;
     bool held = false;
-    enum sg_err err = hold_refuse(a, f, "claim", &held);
+    enum sg_err err = hold_refuse(a, f, "start the upload", &held);
     if (err != SG_OK || held) {
         return err;
     }
     err = encrypted_claim(a, f, &why);
     if (err != SG_OK || why != NULL) {
-        return err != SG_OK ? err : apply_refuse(a, SG_CONFLICT, "claim refused: %s", why);
+        return err != SG_OK ? err : apply_refuse(a, SG_CONFLICT, "cannot start the upload: %s", why);
     }
     struct attempt_row attempt = {
         .file = f->seal.file,
@@ -64,18 +65,18 @@ static enum sg_err judge_staged(struct apply *a, const struct file_row *f, const
 {
     const struct command *c = a->command;
     if (c->file.attempt != f->attempt) {
-        *why = "a newer attempt was claimed";
+        *why = "a newer attempt has started";
         return SG_OK;
     }
     /* A claim of an older term is garbage once a newer leader acts: it may be
      * removed at the bank at any time, so it must never become the token. */
     if (f->claim_term != a->term) {
-        *why = "the attempt was claimed in an older term";
+        *why = "the attempt started in an older term";
         return SG_OK;
     }
     bool is_sent;
     enum sg_err err = encrypted_is_sent(a, f, c->file.size_bytes, &c->file.sha256, &is_sent);
-    *why = is_sent ? NULL : "what was staged is not what was sealed";
+    *why = is_sent ? NULL : "the staged copy differs from the sealed file";
     return err;
 }
 
@@ -84,20 +85,20 @@ static enum sg_err apply_staged(struct apply *a, struct file_row *f)
     struct attempt_row attempt;
     uint64_t number = a->command->file.attempt;
     if (f->state == FILE_STAGED && number == f->staged_attempt) {
-        return apply_same(a, "attempt %" PRIu64 " is staged already", number);
+        return apply_same(a, "attempt %" PRIu64 " is already staged", number);
     }
     if (f->state != FILE_CLAIMED || file_is_fenced(f)) {
-        return upload_refuse(a, f, "staged");
+        return upload_refuse(a, f, "record the staged copy");
     }
     const char *why = NULL;
     bool held = false;
-    enum sg_err err = hold_refuse(a, f, "staged", &held);
+    enum sg_err err = hold_refuse(a, f, "record the staged copy", &held);
     if (err != SG_OK || held) {
         return err;
     }
     err = judge_staged(a, f, &why);
     if (err != SG_OK || why != NULL) {
-        return err != SG_OK ? err : apply_refuse(a, SG_CONFLICT, "staged refused: %s", why);
+        return err != SG_OK ? err : apply_refuse(a, SG_CONFLICT, "cannot record the staged copy: %s", why);
     }
     err = file_get_attempt(a, f, number, &attempt);
     if (err != SG_OK) {
@@ -140,13 +141,13 @@ static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
 {
     uint64_t number = a->command->file.attempt;
     if (f->state == FILE_UPLOADED && number == f->staged_attempt) {
-        return apply_same(a, "uploaded already");
+        return apply_same(a, "the file is already uploaded");
     }
     if (f->state != FILE_STAGED) {
-        return upload_refuse(a, f, "uploaded");
+        return upload_refuse(a, f, "record the upload");
     }
     if (number != f->staged_attempt) {
-        return apply_refuse(a, SG_CONFLICT, "uploaded refused: attempt %" PRIu64 " is the one that is staged",
+        return apply_refuse(a, SG_CONFLICT, "cannot record the upload: the staged attempt is %" PRIu64,
                             f->staged_attempt);
     }
     struct attempt_row attempt;
@@ -155,7 +156,8 @@ static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
         return err;
     }
     if (push_is_once(&attempt) && !attempt.pushed) {
-        return apply_refuse(a, SG_CONFLICT, "uploaded refused: attempt %" PRIu64 " was never pushed", number);
+        return apply_refuse(a, SG_CONFLICT,
+                            "cannot record the upload: attempt %" PRIu64 " never sent the file", number);
     }
     const char *note = uploaded_note(f);
     f->uploaded_ms = file_time(a);
@@ -181,16 +183,16 @@ static enum sg_err apply_abandoned(struct apply *a, struct file_row *f)
     uint64_t number = a->command->file.attempt;
     enum sg_err err = attempt_get(a->rows, f->seal.file, number, &attempt);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_CONFLICT, "abandoned refused: there is no such attempt");
+        return apply_refuse(a, SG_CONFLICT, "cannot abandon the attempt: there is no such attempt");
     }
     if (err != SG_OK) {
         return err;
     }
     if (attempt.abandoned) {
-        return apply_same(a, "attempt %" PRIu64 " is abandoned already", number);
+        return apply_same(a, "attempt %" PRIu64 " is already abandoned", number);
     }
     if (f->state != FILE_STAGED || number != f->staged_attempt) {
-        return upload_refuse(a, f, "abandoned");
+        return upload_refuse(a, f, "abandon the attempt");
     }
     attempt.abandoned = true;
     err = attempt_put(a->rows, &attempt);
@@ -209,19 +211,19 @@ static enum sg_err apply_hold(struct apply *a, struct file_row *f)
 {
     uint64_t number = a->command->file.attempt;
     if (f->state == FILE_HOLD) {
-        return apply_same(a, "on hold already");
+        return apply_same(a, "the file is already on hold");
     }
     if (!file_can_move(f, FILE_HOLD)) {
-        return upload_refuse(a, f, "hold");
+        return upload_refuse(a, f, "hold the file");
     }
     if (number != 0 && number != f->attempt) {
-        return apply_refuse(a, SG_CONFLICT, "hold refused: attempt %" PRIu64 " is not the file's last",
+        return apply_refuse(a, SG_CONFLICT, "cannot hold the file: attempt %" PRIu64 " is not its latest",
                             number);
     }
     if (f->resolve != FILE_RESOLVE_NONE) {
         /* One that was decided before the RESOLVE may say that T is in its place. */
         if (!a->command->file.resolving || number != f->staged_attempt) {
-            return upload_refuse(a, f, "hold");
+            return upload_refuse(a, f, "hold the file");
         }
         if (f->resolve == FILE_RESOLVE_ABANDONED && answer_tells(f)) {
             return answer_hold(a, f); /* It has told since the person's word. */
@@ -253,10 +255,10 @@ static enum sg_err clean_attempts(struct apply *a, uint64_t file)
 static enum sg_err apply_verified(struct apply *a, struct file_row *f)
 {
     if (f->state != FILE_UPLOADED && f->state != FILE_ABANDONED) {
-        return upload_refuse(a, f, "verified");
+        return upload_refuse(a, f, "record the verification");
     }
     if (f->verified) {
-        return apply_same(a, "verified already");
+        return apply_same(a, "the file is already verified");
     }
     f->verified = true;
     enum sg_err err = clean_attempts(a, f->seal.file);
@@ -296,14 +298,15 @@ static enum sg_err apply_file_cancel(struct apply *a, struct file_row *f)
     case FILE_STAGED:
         return cancel_staged(a, f);
     case FILE_UPLOADED:
-        return apply_refuse(a, SG_CONFLICT, "too late: file " SPAN_FMT " is at the bank",
+        return apply_refuse(a, SG_CONFLICT, "too late: file " SPAN_FMT " is already at the bank",
                             SPAN_ARG(f->seal.name));
     case FILE_HOLD:
         return apply_refuse(a, SG_CONFLICT,
-                            "file " SPAN_FMT " is on hold: resolve it as uploaded or abandoned",
+                            "file " SPAN_FMT
+                            " is on hold. Resolve it as uploaded or abandoned with 'shardgate files resolve'",
                             SPAN_ARG(f->seal.name));
     case FILE_ABANDONED:
-        return apply_same(a, "abandoned already");
+        return apply_same(a, "the file is already abandoned");
     case FILE_STATES:
         break;
     }
@@ -328,14 +331,14 @@ static enum sg_err apply_resolve(struct apply *a, struct file_row *f)
     if (is_confirmed && f->state == FILE_UPLOADED) {
         bool is_said = f->confirmed_ms != 0 && !f->confirmed_by_totals;
         f->confirmed_by_totals = false;
-        return is_said ? apply_same(a, "the bank confirmed it already")
+        return is_said ? apply_same(a, "the bank has already confirmed the file")
                        : file_confirm(a, f, a->command->file.reason);
     }
     if (f->state == (as_uploaded ? FILE_UPLOADED : FILE_ABANDONED)) {
         return apply_same(a, "%s already", file_state_name(f->state));
     }
     if (f->resolve == as) {
-        return apply_same(a, "it is being resolved as %s already", file_resolve_name(as));
+        return apply_same(a, "the file is already being resolved as %s", file_resolve_name(as));
     }
     if (f->state != FILE_HOLD) {
         return upload_refuse(a, f, is_confirmed ? "confirm" : "resolve");

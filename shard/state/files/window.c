@@ -30,19 +30,19 @@ static enum sg_err judge_new_window(struct apply *a, const struct window_id *id,
     struct window_row row;
     *good = false;
     if (!is_window_name(id->name) || !is_file_day(id->day)) {
-        return apply_refuse(a, SG_INVALID,
-                            "a window has a day in 2000 to 2099 and a name of A-Z a-z 0-9 - _");
+        return apply_refuse(
+            a, SG_INVALID,
+            "a window needs a date in the years 2000 to 2099 and a name made of A-Z a-z 0-9 - _");
     }
     enum sg_err err = store_get_window(a->rows, id, &row);
     if (err == SG_OK && row.state == WINDOW_MISSED && a->command->kind == COMMAND_CLOSE) {
-        return apply_refuse(
-            a, SG_CONFLICT,
-            "window %s was missed: its payments go with the next one, or now with a close that "
-            "names no window",
-            apply_window_text(a, id));
+        return apply_refuse(a, SG_CONFLICT,
+                            "window %s missed its cutoff, so its payments go into the next window. To send "
+                            "them now, run 'shardgate windows close' without --window",
+                            apply_window_text(a, id));
     }
     if (err == SG_OK && !FAULT_BUG("window-closed-again")) {
-        return apply_refuse(a, SG_EXISTS, "window %s is %s already", apply_window_text(a, id),
+        return apply_refuse(a, SG_EXISTS, "window %s is already %s", apply_window_text(a, id),
                             window_state_name(row.state));
     }
     *good = err == SG_NOTFOUND || err == SG_OK;
@@ -75,10 +75,10 @@ enum sg_err apply_close(struct apply *a)
         return err;
     }
     if (!is_file_day(processing_day)) {
-        return apply_refuse(a, SG_INVALID, "the day of processing is not in 2000 to 2099");
+        return apply_refuse(a, SG_INVALID, "the processing date is not in the years 2000 to 2099");
     }
     if (a->counters.settings_version == 0) {
-        return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet: try again");
+        return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet. Try again");
     }
     bool is_refused = false;
     err = c->close.manual ? hold_refuse_close(a, &c->close.window, &is_refused) : SG_OK;
@@ -193,7 +193,7 @@ enum sg_err apply_window_done(struct apply *a)
         return err;
     }
     if (row.state == WINDOW_SEALED) {
-        return apply_same(a, "window %s is sealed already", apply_window_text(a, id));
+        return apply_same(a, "window %s is already sealed", apply_window_text(a, id));
     }
     if (row.state != WINDOW_CLOSED) {
         return apply_refuse(a, SG_CONFLICT, "window %s is %s", apply_window_text(a, id),
@@ -216,7 +216,7 @@ enum sg_err apply_window_done(struct apply *a)
         return err;
     }
     if (any) {
-        return apply_refuse(a, SG_CONFLICT, "window %s has transfers that are in no file yet",
+        return apply_refuse(a, SG_CONFLICT, "window %s has payments that are not in a file yet",
                             apply_window_text(a, id));
     }
     return finish_window(a, &row);

@@ -26,7 +26,7 @@ static enum sg_err bulk_get(struct rows *r, struct arena *a, struct bulk *out)
     value = arena_dup(a, value);
     if (value.n <= HEAD_SIZE ||
         command_decode(span_of(value.p + HEAD_SIZE, value.n - HEAD_SIZE), a, &out->command) != SG_OK) {
-        return store_corrupt(r, &key, "no bulk release");
+        return store_corrupt(r, &key, "invalid bulk release row");
     }
     out->is_done = value.p[0] != 0;
     out->seen_index = be64_get(value.p + 1);
@@ -113,7 +113,8 @@ enum sg_err apply_bulk(struct apply *a)
     }
     if (c->level < LEVEL_STATUS || c->bulk.reason.n == 0 ||
         (c->bulk.verdict != SCREEN_RELEASE && c->bulk.verdict != SCREEN_PAID_ELSEWHERE)) {
-        return apply_refuse(a, SG_INVALID, "a bulk command needs format level %u and a reason", LEVEL_STATUS);
+        return apply_refuse(a, SG_INVALID, "a bulk command needs format version %u and a reason",
+                            LEVEL_STATUS);
     }
     if (!b.is_done) {
         return apply_refuse(a, SG_CONFLICT, "another bulk command is still running. Try again in a moment");

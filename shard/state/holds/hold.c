@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/base/fault.h"
+#include "shard/ach/calendar/deadline.h"
 #include "shard/ach/rules/stream.h"
 #include "shard/state/families.h"
 #include "shard/state/files/push.h"
@@ -255,8 +256,8 @@ enum sg_err hold_refuse_close(struct apply *a, const struct window_id *id, bool 
     *refused = err == SG_OK && other != NULL && !is_held;
     return !*refused ? err
                      : apply_refuse(a, SG_CONFLICT,
-                                    "the files of window %s are to be held, and this close would send its "
-                                    "payments: close %s by its name, or release it first",
+                                    "window %s is on hold, and this close would send its payments. Close it "
+                                    "with --window %s, or release it first",
                                     other, other);
 }
 
@@ -324,7 +325,7 @@ enum sg_err hold_refuse(struct apply *a, const struct file_row *f, const char *w
 {
     enum sg_err err = state_file_is_held(a->rows, f, held);
     return err == SG_OK && *held
-               ? apply_refuse(a, SG_CONFLICT, "%s refused: a person holds the file, or its shard", what)
+               ? apply_refuse(a, SG_CONFLICT, "cannot %s: an operator has paused the file or its shard", what)
                : err;
 }
 
@@ -335,8 +336,9 @@ bool hold_is_unseen(const struct apply *a, uint64_t index)
 
 enum sg_err hold_refuse_unseen(struct apply *a)
 {
-    return apply_refuse(a, SG_REFUSED,
-                        "it was held anew since this was proposed: reject this, and propose it again");
+    return apply_refuse(
+        a, SG_REFUSED,
+        "a new hold was placed after this proposal was made. Reject the proposal, and propose it again");
 }
 
 /* --- Holding ---------------------------------------------------------------------------------- */
@@ -363,11 +365,13 @@ static enum sg_err judge_file(struct apply *a, uint64_t number, struct file_row 
     }
     if (f->totals_of != 0) {
         return apply_refuse(a, SG_INVALID,
-                            "it tells the totals of file %" PRIu64 " and waits with that: hold that one",
+                            "this is the totals file of file %" PRIu64
+                            ", and waits for it. Hold that file instead",
                             f->totals_of);
     }
     if (f->stays) {
-        return apply_refuse(a, SG_CONFLICT, "its stream has upload: never, so it stays here as it is");
+        return apply_refuse(a, SG_CONFLICT,
+                            "the file's stream has upload: never, so there is no upload to pause");
     }
     err = can_wait(a->rows, f, good);
     *good = *good || file_is_held_with_window(f);
@@ -376,11 +380,11 @@ static enum sg_err judge_file(struct apply *a, uint64_t number, struct file_row 
     }
     if (f->state == FILE_STAGED && !f->cancel_wanted) {
         return apply_refuse(a, SG_CONFLICT,
-                            "too late: its copy at the bank may be delivered at any moment; 'shardgate files "
-                            "cancel' tries to take that back");
+                            "too late: the file is staged at the bank, and may be delivered at any moment. "
+                            "To try to withdraw it, use 'shardgate files cancel'");
     }
-    return apply_refuse(a, SG_CONFLICT, "too late: it is %s",
-                        f->cancel_wanted        ? "being cancelled"
+    return apply_refuse(a, SG_CONFLICT, "too late: the file is %s",
+                        f->cancel_wanted        ? "being canceled"
                         : f->state == FILE_HOLD ? "on hold, and the bank may have it"
                                                 : file_state_name(f->state));
 }
@@ -389,7 +393,7 @@ static enum sg_err judge_file(struct apply *a, uint64_t number, struct file_row 
  * end it sooner is a release, and may need a second person. */
 static enum sg_err make_room(struct apply *a, const struct hold_row *h, bool *has_room)
 {
-    char until[TIME_TEXT_SIZE];
+    char until[DEADLINE_TEXT_SIZE];
     struct hold_row *rows;
     size_t count;
     size_t same = 0;
@@ -403,17 +407,19 @@ static enum sg_err make_room(struct apply *a, const struct hold_row *h, bool *ha
             continue;
         }
         if (rows[i].expires_ms > h->expires_ms) {
-            return apply_refuse(a, SG_CONFLICT, "it is held for longer already, until %s: release that first",
-                                time_text(rows[i].expires_ms, until));
+            return apply_refuse(a, SG_CONFLICT, "a longer hold already exists, until %s. Release it first",
+                                deadline_text(NULL, rows[i].expires_ms, a->command->time_ms, until));
         }
         rows[same++] = rows[i];
     }
     if (err == SG_OK && same == 0 && h->file != 0 && of_files >= FILE_HOLDS_MAX) {
-        return apply_refuse(a, SG_BUSY, "%d files are held already: release some, or hold the shard",
-                            FILE_HOLDS_MAX);
+        return apply_refuse(
+            a, SG_BUSY,
+            "%d files are already held. Release some, or hold the whole shard with 'shardgate shards hold'",
+            FILE_HOLDS_MAX);
     }
     if (err == SG_OK && same == 0 && count >= HOLDS_MAX) {
-        return apply_refuse(a, SG_BUSY, "%d holds stand already: release some", HOLDS_MAX);
+        return apply_refuse(a, SG_BUSY, "%d holds already exist. Release some first", HOLDS_MAX);
     }
     for (size_t i = 0; err == SG_OK && i < same; i++) {
         err = store_unmark(a->rows, key_number(TABLE_HOLDS, rows[i].index));
@@ -461,15 +467,17 @@ enum sg_err apply_suspend(struct apply *a)
     h.streams = &stream;
     h.streams_count = stream.n > 0 ? 1 : 0;
     if (h.reason.n == 0) {
-        return apply_refuse(a, SG_INVALID, "say why: it stands in the status as long as the hold does");
+        return apply_refuse(
+            a, SG_INVALID,
+            "a hold needs a reason (--reason). The status shows it for as long as the hold lasts");
     }
     enum sg_err err = judge_names(a, h.window, stream, &good);
     if (err == SG_OK && !good) {
         return h.is_shard
                    ? apply_refuse(a, SG_NOTFOUND, "the shard has no stream " SPAN_FMT, SPAN_ARG(stream))
                    : apply_refuse(a, SG_NOTFOUND,
-                                  "the shard has no window %s: name one of its windows, or none for "
-                                  "whichever closes next",
+                                  "the shard has no window %s. Name one of its windows, or omit --window to "
+                                  "hold the next one",
                                   h.window);
     }
     err = err == SG_OK && h.file != 0 ? judge_file(a, h.file, &f, &good) : err;

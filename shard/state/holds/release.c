@@ -216,11 +216,12 @@ static enum sg_err refuse_file(struct apply *a, uint64_t number)
     }
     if (file_is_held_with_window(&f)) {
         return apply_refuse(a, SG_NOTFOUND,
-                            "it is on hold with window %s: 'shardgate windows release' lets that go",
+                            "the file is on hold with window %s. Release it with 'shardgate windows release'",
                             f.seal.window.name);
     }
-    return apply_refuse(a, SG_NOTFOUND, "nobody holds file %" PRIu64 " for itself%s", number,
-                        is_held ? ": 'shardgate shards show' has the hold that keeps it" : "");
+    return apply_refuse(a, SG_NOTFOUND, "file %" PRIu64 " is not on hold%s", number,
+                        is_held ? " individually. 'shardgate shards show' lists the hold that covers it"
+                                : "");
 }
 
 static enum sg_err release_shard(struct apply *a)
@@ -245,10 +246,11 @@ static enum sg_err release_shard(struct apply *a)
         return refuse_file(a, file);
     }
     if (h == NULL) {
-        return stream.n == 0 ? apply_refuse(a, SG_NOTFOUND, "the shard is not on hold%s",
-                                            has_parts ? " as a whole: name the stream that is" : "")
-                             : apply_refuse(a, SG_NOTFOUND, "stream " SPAN_FMT " is not on hold for itself",
-                                            SPAN_ARG(stream));
+        return stream.n == 0
+                   ? apply_refuse(a, SG_NOTFOUND, "the shard is not on hold%s",
+                                  has_parts ? " as a whole. Name the held stream with --stream" : "")
+                   : apply_refuse(a, SG_NOTFOUND, "stream " SPAN_FMT " has no hold of its own",
+                                  SPAN_ARG(stream));
     }
     return hold_is_unseen(a, h->index) ? hold_refuse_unseen(a) : end_shard(a, h);
 }
@@ -273,7 +275,7 @@ static enum sg_err release_expired(struct apply *a, struct release *r)
         i++;
     }
     if (i == r->holds_count || a->command->time_ms < r->holds[i].expires_ms) {
-        return apply_refuse(a, SG_CONFLICT, "there is no such hold whose time is over");
+        return apply_refuse(a, SG_CONFLICT, "no such hold has expired");
     }
     const struct hold_row *h = &r->holds[i];
     const struct hold_row *other = other_of(r, h);

@@ -25,9 +25,9 @@ enum sg_err answer_refuse(struct apply *a, const struct file_row *f, const char 
 {
     a->result.file = f->seal.file;
     return apply_refuse(
-        a, SG_CONFLICT,
-        "%s refused: the bank %s file " SPAN_FMT ": given up here, its payments could be made twice", what,
-        file_is_acknowledged(f) ? "says that it has" : "has told of payments in", SPAN_ARG(f->seal.name));
+        a, SG_CONFLICT, "cannot %s: the bank %s file " SPAN_FMT ", so abandoning it could pay them twice",
+        what, file_is_acknowledged(f) ? "says that it has the payments of" : "has reported payments in",
+        SPAN_ARG(f->seal.name));
 }
 
 void answer_note_contradiction(const struct apply *a, struct file_row *f, enum file_answer before)

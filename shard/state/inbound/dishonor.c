@@ -34,7 +34,7 @@ static enum sg_err is_dishonored(struct rows *r, const struct item_row *item, st
     enum sg_err err = is_contest(item) ? rows_get(r, key_span(&key), &value) : SG_NOTFOUND;
     *is_it = false;
     if (err == SG_OK && value.n != 8) {
-        return store_corrupt(r, &key, "no number of a contest");
+        return store_corrupt(r, &key, "invalid number of a contested dishonor");
     }
     seq = err == SG_OK ? be64_get(value.p) : seq;
     if (err != SG_OK && (err != SG_NOTFOUND || seq == 0)) {
@@ -73,15 +73,15 @@ static const char *time_fault(struct apply *a, const struct settings *s, const s
     struct day limit = last_day(s, item);
     uint32_t leaves = a->command->submit.leaves_day;
     if (leaves == 0) {
-        return "the node that leads does not know the day: it lacks this shard's time zone, or its clock is "
+        return "the leader cannot tell today's date, because it lacks this shard's time zone or its clock is "
                "wrong";
     }
     if (leaves <= (uint32_t)limit.n) {
         return NULL;
     }
     return arena_printf(a->arena,
-                        "too late: the %s settled on %s and could be %s until %s, and the next window "
-                        "closes behind that: your bank must settle it with the other one",
+                        "too late: the %s settled on %s and could be %s until %s, but the next window closes "
+                        "after that. Ask your bank to settle it with the other bank",
                         is_contest(item) ? "dishonor" : "return", day_text(settled_day(item), settled),
                         is_contest(item) ? "contested" : "dishonored", day_text(limit, last));
 }
@@ -100,9 +100,9 @@ enum sg_err dishonor_judge(struct apply *a, const struct settings *s, const stru
     err = is_dishonored(a->rows, item, a->arena, &before, &is_done);
     if (t->sec != SEC_DISHONOR || (item->item.kind != ITEM_RETURN && !is_contest(item)) ||
         item->item.amount.n != t->amount.n || item->item.side != t->side) {
-        *why = "dishonors: this is not what the return says";
+        *why = "dishonors: this entry does not match the return";
     } else if (is_done) {
-        *why = arena_printf(a->arena, "it is %s already, by what was accepted at log index %" PRIu64,
+        *why = arena_printf(a->arena, "it was already %s by the entry accepted at log index %" PRIu64,
                             is_contest(item) ? "contested" : "dishonored", before.index);
     } else {
         *why = time_fault(a, s, item);
@@ -239,24 +239,25 @@ enum sg_err state_dishonor(struct rows *r, uint64_t number, struct span code, st
     struct bytes records = BYTES_NONE;
     enum sg_err err = state_item(r, number, a, &item);
     if (err == SG_NOTFOUND || (err == SG_OK && item.item.kind != ITEM_RETURN)) {
-        return fail(why, why_size,
-                    err == SG_OK && item.item.kind == ITEM_CONTESTED
-                        ? "the receiving bank has contested it, which ends it here: your bank must settle it "
-                          "with that"
-                    : err == SG_OK && is_contest(&item)
-                        ? "this is a dishonor: 'shardgate returns contest' answers it"
-                        : "this is no return: 'shardgate returns list' tells their numbers");
+        return fail(
+            why, why_size,
+            err == SG_OK && item.item.kind == ITEM_CONTESTED
+                ? "the receiving bank has contested the dishonor, which ends the ACH process. Ask your bank "
+                  "to settle it with that bank"
+            : err == SG_OK && is_contest(&item)
+                ? "this item is a dishonored return. Answer it with 'shardgate returns contest'"
+                : "this item is not a return. 'shardgate returns list' shows the item numbers of returns");
     }
     err = err == SG_OK && item.fault == ITEM_FAULT_UNKNOWN
               ? SG_NOTFOUND
               : err; /* Its last seven digits may be a payment's. */
     err = err == SG_OK ? payment_of(r, &item.item, a, &payment, &settings) : err;
     if (err == SG_NOTFOUND) {
-        return fail(why, why_size, "no payment here has its trace number: have your bank dishonor it");
+        return fail(why, why_size, "its trace number matches no payment. Ask your bank to dishonor it");
     }
     err = err == SG_OK ? state_item_records(r, &item, &records) : err;
     if (err == SG_NOTFOUND) {
-        return fail(why, why_size, "the bytes of its inbound file are gone: have your bank dishonor it");
+        return fail(why, why_size, "its inbound file is no longer stored. Ask your bank to dishonor it");
     }
     err = err == SG_OK ? find_answer(r, &item, a, out) : err;
     err = err == SG_OK ? check_code(r, &item, &payment, code, a, why, why_size) : err;
@@ -304,22 +305,21 @@ enum sg_err state_contest(struct rows *r, uint64_t number, struct span code, str
     enum sg_err err = state_item(r, number, a, &item);
     if (err == SG_NOTFOUND || (err == SG_OK && !is_contest(&item))) {
         return fail(why, why_size,
-                    "this is no dishonor of a return that our bank has made: 'shardgate exceptions list -o "
-                    "wide' shows "
-                    "those as kind dishonored");
+                    "this item is not a dishonor of a return that your bank made. 'shardgate exceptions list "
+                    "-o wide' shows those with the kind dishonored");
     }
     err = err == SG_OK ? find_answer(r, &item, a, out) : err;
     err = err == SG_OK ? state_settings(r, 0, a, &settings) : err;
     err = err == SG_OK ? read_dishonor(r, &item, records) : err;
     if (err == SG_NOTFOUND) {
-        return fail(why, why_size, "the bytes of its inbound file are gone: have your bank contest it");
+        return fail(why, why_size, "its inbound file is no longer stored. Ask your bank to contest it");
     }
     if (err != SG_OK) {
         return err;
     }
     if (records[0][0] != '5' || memcmp(records[2], "799", 3) != 0) {
         return fail(why, why_size,
-                    "its records are not those of a dishonor alone: have your bank contest it");
+                    "its records are not a plain dishonored return. Ask your bank to contest it");
     }
     const struct contest c = {.settings = &settings,
                               .item = &item.item,

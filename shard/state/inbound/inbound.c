@@ -52,7 +52,7 @@ static enum sg_err get_number(struct rows *r, struct state_key key, uint64_t *nu
     struct span value;
     enum sg_err err = rows_get(r, key_span(&key), &value);
     if (err == SG_OK && value.n != 8) {
-        return store_corrupt(r, &key, "not the number of an inbound file");
+        return store_corrupt(r, &key, "invalid number of an inbound file");
     }
     *number = err == SG_OK ? be64_get(value.p) : 0;
     return err;
@@ -151,7 +151,7 @@ static enum sg_err go_on(struct apply *a, struct inbound_row *old)
 {
     a->result.file = old->number;
     if (old->changed_ms == a->command->inbound.changed_ms) {
-        return apply_same(a, "it is inbound file %" PRIu64, old->number);
+        return apply_same(a, "it is already stored as inbound file %" PRIu64, old->number);
     }
     old->changed_ms = a->command->inbound.changed_ms;
     return put(a, old);
@@ -184,7 +184,7 @@ static enum sg_err begin(struct apply *a)
     uint64_t first = 0;
     if (c->inbound.name.n == 0 || c->inbound.size_bytes == 0 ||
         c->inbound.size_bytes > INBOUND_SIZE_MAX_BYTES) {
-        return apply_refuse(a, SG_INVALID, "an inbound file has a name, and 1 to %u bytes",
+        return apply_refuse(a, SG_INVALID, "an inbound file needs a name and 1 to %u bytes",
                             INBOUND_SIZE_MAX_BYTES);
     }
     enum sg_err err = state_inbound_named(a->rows, c->inbound.dir, c->inbound.name, a->arena, &old);
@@ -201,8 +201,8 @@ static enum sg_err begin(struct apply *a)
     bool is_same = err == SG_OK;
     if (!is_same && a->counters.inbound_bytes + c->inbound.size_bytes > INBOUND_KEPT_MAX_BYTES) {
         return apply_refuse(a, SG_BUSY,
-                            "inbound files of this routing number take %" PRIu64
-                            " MiB, and none of them that ended can go",
+                            "the inbound files of this routing number use %" PRIu64
+                            " MiB, and no processed file can be removed to make room",
                             a->counters.inbound_bytes >> 20);
     }
     struct inbound_row f = {.state = INBOUND_FETCHING, .same_as = first};
@@ -227,14 +227,13 @@ static const char *judge_piece(const struct apply *a, const struct inbound_row *
     uint64_t wanted = left < INBOUND_PIECE_BYTES ? left : INBOUND_PIECE_BYTES;
     if (f->state != INBOUND_FETCHING || c->inbound.from != f->stored_bytes || left == 0 ||
         !is_equal(&f->sha256, &c->inbound.sha256)) {
-        return "it is not the next piece of a file that is being fetched";
+        return "it is not the next piece of a file that is being downloaded";
     }
     if (key < a->counters.key) {
         return "a newer key is in use";
     }
-    return c->inbound.data.n == wanted + (key == 0 ? 4 : CIPHER_OVERHEAD_BYTES)
-               ? NULL
-               : "a piece is as large as there is room for, and the last one the rest";
+    return c->inbound.data.n == wanted + (key == 0 ? 4 : CIPHER_OVERHEAD_BYTES) ? NULL
+                                                                                : "it has the wrong size";
 }
 
 static enum sg_err piece(struct apply *a, struct inbound_row *f)
@@ -242,10 +241,10 @@ static enum sg_err piece(struct apply *a, struct inbound_row *f)
     const struct command *c = a->command;
     const char *why = judge_piece(a, f);
     if (is_equal(&f->sha256, &c->inbound.sha256) && c->inbound.from < f->stored_bytes) {
-        return apply_same(a, "it came before");
+        return apply_same(a, "the piece is already stored");
     }
     if (why != NULL) {
-        return apply_refuse(a, SG_CONFLICT, "piece refused: %s", why);
+        return apply_refuse(a, SG_CONFLICT, "cannot store a piece of the inbound file: %s", why);
     }
     uint64_t left = f->size_bytes - f->stored_bytes;
     uint64_t size = left < INBOUND_PIECE_BYTES ? left : INBOUND_PIECE_BYTES;
@@ -267,8 +266,7 @@ static enum sg_err stored(struct apply *a, struct inbound_row *f)
 {
     uint64_t first;
     if (f->state != INBOUND_FETCHING || f->stored_bytes != f->size_bytes) {
-        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " is not one whose bytes have all come",
-                            f->number);
+        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " is not a complete download", f->number);
     }
     enum sg_err err = get_same(a, &f->sha256, &first);
     if (err == SG_OK) {
@@ -298,13 +296,13 @@ static enum sg_err never_begun(struct apply *a)
     struct inbound_row old = {.number = 0};
     struct inbound_row f = {.reason = apply_text(a, c->inbound.reason, REASON_SIZE_MAX)};
     if (c->inbound.name.n == 0) {
-        return apply_refuse(a, SG_INVALID, "an inbound file has a name");
+        return apply_refuse(a, SG_INVALID, "an inbound file needs a name");
     }
     enum sg_err err = state_inbound_named(a->rows, c->inbound.dir, c->inbound.name, a->arena, &old);
     if (err == SG_OK && old.state == INBOUND_FAILED && old.size_bytes == c->inbound.size_bytes &&
         old.changed_ms == c->inbound.changed_ms) {
         a->result.file = old.number;
-        return apply_same(a, "it is known that it can't be taken");
+        return apply_same(a, "the file is already marked as failed");
     }
     if (err != SG_OK && err != SG_NOTFOUND) {
         return err;
@@ -318,7 +316,7 @@ static enum sg_err never_begun(struct apply *a)
 static enum sg_err failed(struct apply *a, struct inbound_row *f)
 {
     if (f->state != INBOUND_FETCHING) {
-        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " is not being fetched", f->number);
+        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " is not being downloaded", f->number);
     }
     f->reason = apply_text(a, a->command->inbound.reason, REASON_SIZE_MAX);
     enum sg_err err = end_without_bytes(a, f, INBOUND_FAILED);
@@ -328,7 +326,7 @@ static enum sg_err failed(struct apply *a, struct inbound_row *f)
 static enum sg_err removed(struct apply *a, struct inbound_row *f)
 {
     if (f->removed_ms != 0) {
-        return apply_same(a, "it is known that the bank's copy is gone");
+        return apply_same(a, "the bank's copy is already marked as removed");
     }
     f->removed_ms = a->command->time_ms > 0 ? a->command->time_ms : 1;
     return put(a, f);
@@ -341,7 +339,7 @@ static enum sg_err retry(struct apply *a, struct inbound_row *f)
     bool is_dropped = false;
     if (f->state != INBOUND_FAILED) {
         return apply_refuse(a, SG_CONFLICT,
-                            "inbound file %" PRIu64 " is %s: only one that failed is tried again", f->number,
+                            "inbound file %" PRIu64 " is %s. Only a failed file can be retried", f->number,
                             inbound_state_name(f->state));
     }
     enum sg_err err = store_has(a->rows, key_number(TABLE_INBOUND_DROPS, f->number), &is_dropped);
@@ -350,9 +348,9 @@ static enum sg_err retry(struct apply *a, struct inbound_row *f)
     }
     is_whole = is_whole && !is_dropped;
     if (!is_whole && (f->dir.n == 0 || f->size_bytes == 0)) {
-        return apply_refuse(a, SG_CONFLICT, "there are no bytes of it: %s",
-                            f->dir.n == 0 ? "bring the file again with 'inbound put'"
-                                          : "it is fetched by itself when the bank has written it");
+        return apply_refuse(a, SG_CONFLICT, "the file's content is not stored. %s",
+                            f->dir.n == 0 ? "Load it again with 'shardgate inbound put'"
+                                          : "It is downloaded automatically once the bank has written it");
     }
     f->by = a->command->by;
     f->as_it_is = !is_whole;
@@ -458,7 +456,7 @@ static enum sg_err decode(struct rows *r, uint64_t number, struct span value, st
 {
     struct state_key key = key_number(TABLE_INBOUND, number);
     enum sg_err err = inbound_row_decode(value, a, out);
-    return store_decoded(r, &key, "row of an inbound file",
+    return store_decoded(r, &key, "inbound file row",
                          err == SG_OK && out->number != number ? SG_INVALID : err);
 }
 
@@ -584,7 +582,9 @@ static enum sg_err read_piece(struct rows *r, const struct inbound_row *f, uint6
               ? SG_NOKEY
               : keyring_decrypt(r->keys, context_of(r->group, &f->sha256, from, context), value, text);
     out->n = err == SG_OK ? out->n : before;
-    return err == SG_INVALID ? store_corrupt(r, &key, "piece of an inbound file, or another's") : err;
+    return err == SG_INVALID
+               ? store_corrupt(r, &key, "a piece of an inbound file is damaged or belongs to another file")
+               : err;
 }
 
 enum sg_err state_inbound_read(struct rows *r, const struct inbound_row *f, uint64_t from, struct bytes *out)
@@ -806,7 +806,7 @@ enum sg_err apply_rekey_inbound(struct apply *a)
                    keyring_number(c->rekey.data) == key &&
                    c->rekey.data.n == piece_size(&f, c->rekey.from) + CIPHER_OVERHEAD_BYTES;
     if (!is_next) {
-        return apply_refuse(a, SG_CONFLICT, "it is not the next piece to be encrypted with key %u", key);
+        return apply_refuse(a, SG_CONFLICT, "this is not the next piece to re-encrypt with key %u", key);
     }
     struct state_key at = key_inbound_piece(f.number, c->rekey.from);
     err = rows_put(a->rows, key_span(&at), c->rekey.data);

@@ -23,12 +23,12 @@ static bool is_harmless(struct span why)
 const char *item_advice(const struct item_row *item)
 {
     if (item->dishonored_by != 0 && item->fault != ITEM_FAULT_NONE) {
-        return "our bank's answer is submitted ('returns show' names it): resolve this once that is at the "
-               "bank";
+        return "your answer is submitted ('shardgate returns show' names it). Resolve this exception once "
+               "the answer is at the bank";
     }
     if (item->item.kind == ITEM_DISHONORED && item->fault == ITEM_FAULT_UNKNOWN) {
-        return "if our bank's return was right, insist within two banking days ('returns contest'); else "
-               "book it by hand";
+        return "if your bank's return was correct, contest the dishonor within two banking days with "
+               "'shardgate returns contest'. Otherwise, book it manually";
     }
     if (item->fault == ITEM_FAULT_OFFSET) {
         return item->item.kind == ITEM_RETURN
@@ -51,37 +51,37 @@ const char *item_advice(const struct item_row *item)
                          item->fault != ITEM_FAULT_UNKNOWN;
     switch (is_of_payment && !can_be_accepted ? ITEM_FAULT_PERSON : item->fault) {
     case ITEM_FAULT_UNREADABLE:
-        return is_harmless(item->item.why) ? "nothing is to be booked: ask the bank to mend its files, or "
-                                             "forgive this by inbound_lenient"
-                                           : "look at the line in the file; ask the bank for what it should "
-                                             "say, and book that by hand";
+        return is_harmless(item->item.why)
+                   ? "there is nothing to book. Ask the bank to fix its files, or tolerate this error with "
+                     "inbound_lenient"
+                   : "check the line in the file, ask the bank what it should say, and book that manually";
     case ITEM_FAULT_UNKNOWN:
-        return "find the payment by its amount and day ('transfers find'), or tell the bank that it is not "
-               "yours";
+        return "search for the payment by amount and date with 'shardgate transfers find', or tell the bank "
+               "that it is not yours";
     case ITEM_FAULT_AMOUNT:
-        return "compare it with 'transfers show', and ask the bank which amount it has moved";
+        return "compare it with 'shardgate transfers show', and ask the bank which amount it moved";
     case ITEM_FAULT_RECEIVER:
-        return "compare it with 'transfers show'; if it is this payment, resolve it with --as accepted";
-    case ITEM_FAULT_AGAIN:
-        return "if the bank has moved the money twice, send the second return back: "
-               "'returns dishonor --as R67'";
-    case ITEM_FAULT_LATE:
-        return "send it back within five banking days ('returns dishonor --as R68'), or resolve it "
+        return "compare it with 'shardgate transfers show'. If it is this payment, resolve the exception "
                "with --as accepted";
+    case ITEM_FAULT_AGAIN:
+        return "if the bank moved the money twice, dishonor the second return with 'shardgate returns "
+               "dishonor --as R67'";
+    case ITEM_FAULT_LATE:
+        return "dishonor it within five banking days with 'shardgate returns dishonor --as R68', or resolve "
+               "the exception with --as accepted";
     case ITEM_FAULT_NOT_SENT:
-        return "the bank has this payment: run 'files resolve F --as uploaded' on its file, then resolve "
-               "this with "
-               "--as accepted";
+        return "the bank has this payment, but its file is not marked as sent. Run 'shardgate files resolve "
+               "FILE --as uploaded', then resolve the exception with --as accepted";
     case ITEM_FAULT_REVERSED:
-        return "if the reversal was paid, send the return back ('returns dishonor --as R62'), else "
-               "resolve it with --as accepted";
+        return "if the reversal was paid, dishonor the return with 'shardgate returns dishonor --as R62'. "
+               "Otherwise, resolve the exception with --as accepted";
     case ITEM_FAULT_PERSON:
-        return "read what the bank says, and answer it there";
+        return "read the bank's message, and answer the bank directly";
     case ITEM_FAULT_REQUEUED:
-        return "the bank had it after all: if the new one must not go, stop it ('transfers cancel', 'files "
-               "cancel'); "
-               "what came back is the old one. If both have this trace number, ask the bank: --as accepted "
-               "means the new one";
+        return "this item is about the original payment, so the bank had it after all. If the requeued "
+               "payment must not be sent, stop it with 'shardgate transfers cancel' or 'shardgate files "
+               "cancel'. If both have this trace number, ask the bank. Resolving with --as accepted applies "
+               "the item to the requeued payment";
     case ITEM_FAULT_OFFSET:
     case ITEM_FAULT_NONE:
     case ITEM_FAULTS:
@@ -205,11 +205,11 @@ enum sg_err apply_returns(struct apply *a)
     }
     bool is_next = c->returns.from == f.read.offset;
     if ((f.state != INBOUND_STORED && f.state != INBOUND_READING) || !is_next) {
-        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " was read behind that place already",
+        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " was already read past that position",
                             f.number);
     }
     if (c->returns.upto.offset < f.read.offset || c->returns.upto.offset > f.size_bytes) {
-        return apply_refuse(a, SG_INVALID, "inbound file %" PRIu64 " has no such place", f.number);
+        return apply_refuse(a, SG_INVALID, "the position is outside inbound file %" PRIu64, f.number);
     }
     err = apply_items(a, &f);
     if (err != SG_OK || a->result.err != SG_OK) {
@@ -276,7 +276,7 @@ static enum sg_err allow(struct apply *a, const struct item_row *item)
         return err;
     }
     if (!was_shut) {
-        return apply_same(a, "item %" PRIu64 " keeps no payment back", item->number);
+        return apply_same(a, "item %" PRIu64 " does not block an account", item->number);
     }
     struct span why = apply_text(a, a->command->decide.reason, REASON_SIZE_MAX);
     return apply_event(a, EVENT_RECEIVER_ALLOWED, t.id,
@@ -302,8 +302,8 @@ enum sg_err apply_decide(struct apply *a)
     }
     if (row.decided_ms != 0) {
         return row.is_accepted == c->decide.is_accepted
-                   ? apply_same(a, "it was resolved before")
-                   : apply_refuse(a, SG_CONFLICT, "exception %" PRIu64 " was %s before", row.number,
+                   ? apply_same(a, "the exception is already resolved")
+                   : apply_refuse(a, SG_CONFLICT, "exception %" PRIu64 " was already %s", row.number,
                                   row.is_accepted ? "accepted" : "resolved without changing the payment");
     }
     err = c->decide.is_accepted ? accept(a, &row, &fault) : SG_OK;
@@ -311,8 +311,8 @@ enum sg_err apply_decide(struct apply *a)
         return err;
     }
     if (fault != ITEM_FAULT_NONE) {
-        return apply_refuse(a, SG_CONFLICT, "exception %" PRIu64 " can't be accepted: %s", row.number,
-                            item_fault_text(fault));
+        return apply_refuse(a, SG_CONFLICT, "cannot accept exception %" PRIu64 ": %s", row.number,
+                            item_fault_plain_text(fault));
     }
     return decide(a, &row);
 }

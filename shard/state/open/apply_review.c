@@ -26,7 +26,7 @@ static enum sg_err review_file(struct apply *a)
     enum sg_err err = store_get_file(a->rows, c->review.number, a->arena, &f);
     err = err == SG_OK ? review_file_fate(a->rows, &f, c->review.money, a->arena, &fate) : err;
     if (err == SG_NOTFOUND || (err == SG_OK && fate == FATE_NOTHING)) {
-        return apply_same(a, "nothing follows for this file");
+        return apply_same(a, "this file needs no action");
     }
     if (err != SG_OK) {
         return err;
@@ -71,12 +71,12 @@ static enum sg_err announce(struct apply *a)
     enum sg_err err = open_item_get(a->rows, c->review.kind, c->review.number, a->arena, &item);
     if (err != SG_NOTFOUND) {
         return err != SG_OK        ? err
-               : item.is_announced ? apply_same(a, "it is announced already")
+               : item.is_announced ? apply_same(a, "the open item is already announced")
                                    : tell_opened(a, &item);
     }
     err = rows_get(a->rows, key_span(&key), &notice);
     if (err != SG_OK) {
-        return err == SG_NOTFOUND ? apply_same(a, "it is closed already") : err;
+        return err == SG_NOTFOUND ? apply_same(a, "the open item is already closed") : err;
     }
     bool was_acknowledged = notice.n > 8 && notice.p[8] != 0;
     item = (struct open_item){.kind = c->review.kind, .number = c->review.number};
@@ -98,7 +98,7 @@ static enum sg_err acknowledge(struct apply *a)
     if (err != SG_OK) {
         return err == SG_NOTFOUND
                    ? apply_refuse(a, SG_NOTFOUND,
-                                  "there is no such open item: 'shardgate open-items list' shows them")
+                                  "there is no such open item. Run 'shardgate open-items list'")
                    : err;
     }
     if (reason.n == 0) {
@@ -106,7 +106,7 @@ static enum sg_err acknowledge(struct apply *a)
     }
     a->result.money = item.money;
     if (item.is_acknowledged) {
-        return apply_same(a, "it is acknowledged already");
+        return apply_same(a, "the open item is already acknowledged");
     }
     err = open_item_note(a, &item, true);
     if (err == SG_OK &&
@@ -126,7 +126,7 @@ static enum sg_err settle(struct apply *a)
     enum sg_err err = store_get_file(a->rows, a->command->review.number, a->arena, &f);
     if (err == SG_NOTFOUND ||
         (err == SG_OK && (!file_is_settling(&f) || file_first_day(&f).n > a->command->review.day.n))) {
-        return apply_same(a, "nothing of this file has settled");
+        return apply_same(a, "no entry of this file has settled");
     }
     if (err != SG_OK) {
         return err;
@@ -146,7 +146,8 @@ enum sg_err apply_review(struct apply *a)
     bool needs_kind = c->review.step != REVIEW_FILE && c->review.step != REVIEW_SETTLE;
     if (c->level < LEVEL_STATUS || (needs_kind && c->review.kind == OPEN_NONE) ||
         c->review.number > UINT64_MAX >> 8) {
-        return apply_refuse(a, SG_INVALID, "this needs format level %u and an open item", LEVEL_STATUS);
+        return apply_refuse(a, SG_INVALID, "this command needs format version %u and an open item",
+                            LEVEL_STATUS);
     }
     switch (c->review.step) {
     case REVIEW_REPORT:

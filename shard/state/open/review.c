@@ -208,7 +208,8 @@ static enum sg_err check_late(struct slice *s, const struct transfer_row *row, c
     err = err == SG_OK ? forecast_day(s, &s->now, t, s->clock.now_ms, UINT64_MAX, &expected) : err;
     if (err == SG_OK && !day_is_none(promised) && expected.n > promised.n) {
         count(&s->scan->late, t,
-              arena_printf(&s->scratch, "payment " SPAN_FMT " was to settle on %s, and cannot before %s",
+              arena_printf(&s->scratch,
+                           "payment " SPAN_FMT " was due to settle on %s, but cannot settle before %s",
                            SPAN_ARG(t->id), day_text(promised, days[0]), day_text(expected, days[1])));
     }
     return err;

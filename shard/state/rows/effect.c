@@ -40,7 +40,7 @@ enum sg_err apply_same(struct apply *a, const char *fmt, ...)
 static void fill_text(struct apply *a, struct event_row *event)
 {
     struct bytes sentence = BYTES_NONE;
-    event_sentence(event, &sentence);
+    event_stored_sentence(event, &sentence);
     event->text = apply_text(a, span_bytes(&sentence), EVENT_TEXT_SIZE_MAX);
     event->fields = NULL;
     event->fields_count = 0;

@@ -2,6 +2,10 @@
 
 #include <string.h>
 
+#include "shard/state/rows/reason_show.h"
+
+CHECK_STATIC(EVENT_FIELDS_MAX <= SENTENCE_FIELDS_MAX, "a sentence can use every field of an event");
+
 #define EVENT(id, kind, description, sentence) {kind, sentence},
 static const struct {
     const char *kind;
@@ -10,6 +14,12 @@ static const struct {
 #include "shard/state/rows/events.def"
 };
 #undef EVENT
+
+#define STORED_EVENT(id, sentence) [EVENT_##id] = (sentence),
+static const char *const stored_sentences[EVENT_KINDS] = {
+#include "shard/state/rows/stored_events.def"
+};
+#undef STORED_EVENT
 
 const char *event_kind(size_t i)
 {
@@ -28,52 +38,23 @@ bool event_is_kind(struct span word)
     return false;
 }
 
-static const struct event_field *field_of(const struct event_row *e, const char *name, size_t size)
+/* Return EVENT_KINDS if this program does not know the kind. */
+static size_t id_of(const struct event_row *e)
 {
-    for (size_t i = 0; i < e->fields_count; i++) {
-        if (span_eq(e->fields[i].name, span_of(name, size))) {
-            return &e->fields[i];
-        }
+    size_t id = 0;
+    while (id < EVENT_KINDS && !span_is(e->kind, sentences[id].kind)) {
+        id++;
     }
-    return NULL;
+    return id;
 }
 
-static void put_field(const struct event_row *e, const char *name, size_t size, struct bytes *out)
+static struct sentence_values values_of(const struct event_row *e, const struct zone *zone)
 {
-    char form = size > 0 ? name[size - 1] : '\0';
-    bool is_number = form == '#' || form == '$';
-    const struct event_field *f = field_of(e, name, is_number ? size - 1 : size);
-    uint64_t number = f != NULL ? f->number : 0;
-    if (form == '#') {
-        bytes_printf(out, "%llu", (unsigned long long)number);
-    } else if (form == '$') {
-        bytes_printf(out, "%llu.%02llu", (unsigned long long)(number / 100),
-                     (unsigned long long)(number % 100));
-    } else if (f != NULL) {
-        bytes_append_span(out, f->text);
+    struct sentence_values v = {.zone = zone, .now_ms = e->time_ms};
+    for (; v.count < e->fields_count && v.count < SENTENCE_FIELDS_MAX; v.count++) {
+        v.fields[v.count] = e->fields[v.count];
     }
-}
-
-/* s to end, in which no group stands inside another. */
-static void put_sentence(const struct event_row *e, const char *s, const char *end, struct bytes *out)
-{
-    while (s < end) {
-        if (*s == '{') {
-            const char *close = strchr(s, '}');
-            put_field(e, s + 1, (size_t)(close - s - 1), out);
-            s = close + 1;
-        } else if (*s == '[') {
-            const char *mark = strchr(s, '?');
-            const char *close = strchr(s, ']');
-            const struct event_field *f = field_of(e, s + 1, (size_t)(mark - s - 1));
-            if (f != NULL && (f->number != 0 || f->text.n > 0)) {
-                put_sentence(e, mark + 1, close, out);
-            }
-            s = close + 1;
-        } else {
-            bytes_append(out, s++, 1);
-        }
-    }
+    return v;
 }
 
 static void put_fields(const struct event_row *e, struct bytes *out)
@@ -91,18 +72,34 @@ static void put_fields(const struct event_row *e, struct bytes *out)
     }
 }
 
-void event_sentence(const struct event_row *e, struct bytes *out)
+static bool has_own_text(const struct event_row *e)
 {
-    if (e->text.n > 0 || e->fields_count == 0) {
+    return e->text.n > 0 || e->fields_count == 0;
+}
+
+void event_stored_sentence(const struct event_row *e, struct bytes *out)
+{
+    size_t id = id_of(e);
+    const struct sentence_values v = values_of(e, NULL);
+    if (has_own_text(e)) {
         bytes_append_span(out, e->text);
-        return;
+    } else if (id == EVENT_KINDS) {
+        put_fields(e, out);
+    } else {
+        sentence_fill(stored_sentences[id] != NULL ? stored_sentences[id] : sentences[id].sentence, &v, out);
     }
-    for (size_t i = 0; i < sizeof(sentences) / sizeof(sentences[0]); i++) {
-        if (span_is(e->kind, sentences[i].kind)) {
-            const char *s = sentences[i].sentence;
-            put_sentence(e, s, s + strlen(s), out);
-            return;
-        }
+}
+
+void event_show(const struct event_row *e, const struct zone *zone, struct bytes *out)
+{
+    size_t id = id_of(e);
+    struct sentence_values v = values_of(e, zone);
+    bool has_values = id < EVENT_KINDS &&
+                      (!has_own_text(e) ||
+                       (stored_sentences[id] != NULL && sentence_match(stored_sentences[id], e->text, &v)));
+    if (has_values) {
+        reason_fill(sentences[id].sentence, &v, out);
+    } else {
+        event_stored_sentence(e, out);
     }
-    put_fields(e, out);
 }

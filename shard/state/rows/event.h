@@ -1,11 +1,13 @@
 /* Events: what happened, as kind and fields, and the sentence that people read.
  *
  * From level LEVEL_EVENT_FIELDS on a row holds the fields, and the sentence is made when it
- * is shown; so the words may change and the rows don't. Rows of level 1 hold the sentence. */
+ * is shown; so the words may change and the rows don't. Rows of level 1 hold a sentence whose
+ * wording is frozen. Its fields are recovered from it when it is shown. */
 #ifndef SHARD_STATE_ROWS_EVENT_H
 #define SHARD_STATE_ROWS_EVENT_H
 
 #include "proto/rows.h"
+#include "shard/ach/calendar/zone.h"
 
 /* A text is printed as it is, a number in digits or, by the kind's sentence, as cents. */
 static inline struct event_field event_span(const char *name, struct span text)
@@ -42,8 +44,12 @@ const char *event_kind(size_t i);
 /* Is it one of these, as "file.hold", or a family of them, as "file"? */
 bool event_is_kind(struct span word);
 
-/* The event as a sentence: the row's own, or made of its fields. Of a kind that this program
- * does not know: its fields. Appends. */
-void event_sentence(const struct event_row *e, struct bytes *out);
+/* Append the sentence that people read, with times in the zone (NULL means UTC). An event of a kind that this
+ * program does not know is shown as its own sentence or its fields. */
+void event_show(const struct event_row *e, const struct zone *zone, struct bytes *out);
+
+/* Append the sentence that format version 1 stores for the event. */
+void event_stored_sentence(const struct event_row *e, struct bytes *out);
+#define event_sentence(e, out) event_show(e, NULL, out)
 
 #endif

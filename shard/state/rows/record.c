@@ -10,8 +10,8 @@ enum sg_err store_corrupt(struct rows *r, const struct state_key *key, const cha
 
 enum sg_err state_newer(const struct rows *r, const char *what, uint32_t level, struct span program)
 {
-    char needed[NAME_SIZE_MAX + 32] = "a later program";
-    char name[NAME_SIZE_MAX + 1], is[32] = "";
+    char needed[NAME_SIZE_MAX + 32] = "a newer release";
+    char name[NAME_SIZE_MAX + 1], is[48] = "";
     if (program.n > 0) {
         (void)snprintf(needed, sizeof needed, "shardgated %s or later",
                        span_cstr(program, name, sizeof name));
@@ -19,12 +19,11 @@ enum sg_err state_newer(const struct rows *r, const char *what, uint32_t level, 
         (void)snprintf(needed, sizeof needed, "shardgated %s or later", level_program(level));
     }
     if (level != 0) {
-        (void)snprintf(is, sizeof is, " is of level %u and", level);
+        (void)snprintf(is, sizeof is, " has format version %u and", level);
     }
-    return kv_newer(
-        "%s%s needs %s; this program speaks levels %u to %u. Nothing is damaged: start that program on "
-        "this node, it goes on from here",
-        what, is, needed, LEVEL_MIN, r->level_max);
+    return kv_newer("%s%s needs %s, but this release supports format versions %u to %u. Nothing is damaged. "
+                    "Start that release on this node, and it continues from here",
+                    what, is, needed, LEVEL_MIN, r->level_max);
 }
 
 enum sg_err store_decoded(struct rows *r, const struct state_key *key, const char *what, enum sg_err err)

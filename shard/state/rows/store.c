@@ -37,7 +37,7 @@ enum sg_err store_get_counters(struct rows *r, struct counters_row *out)
         bool any = false;
         *out = (struct counters_row){.next_seq = 1, .next_file = 1, .next_trace = 1, .next_event = 1};
         err = has_rows(r, &any);
-        return any ? store_corrupt(r, &key, "no counters beside other rows") : err;
+        return any ? store_corrupt(r, &key, "the counters row is missing") : err;
     }
     if (err != SG_OK) {
         return err;
@@ -113,7 +113,7 @@ enum sg_err state_settings_of_file(struct rows *r, const struct command_seal *fi
     struct state_key key = key_number(TABLE_SETTINGS, file->settings_version);
     enum sg_err err = store_must(r, &key, state_settings_at(r, file->settings_version, level, a, out));
     if (err == SG_OK && !stream_take(out, file->stream)) {
-        err = store_corrupt(r, &key, "without the stream of a file that they made");
+        err = store_corrupt(r, &key, "the settings lack the stream of a file that was built with them");
     }
     return err;
 }
@@ -174,7 +174,7 @@ static enum sg_err follow_file(struct rows *r, struct transfer_row *t)
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != 8 && value.n != 16) {
-        return store_corrupt(r, &key, "no index of an abandoned file");
+        return store_corrupt(r, &key, "invalid index of an abandoned file");
     }
     bool is_revived = value.n == 16;
     t->state = is_revived ? TRANSFER_SEALED : TRANSFER_CANCELLED;
@@ -265,7 +265,7 @@ enum sg_err store_content(struct rows *r, const struct transfer_row *row, struct
     enum sg_err err = transfer_decode(row->encoded, a, out);
     if (err == SG_OK && r->keys != NULL) {
         err = transfer_decrypt(out, r->keys, a);
-        return err == SG_NOKEY ? err : store_decoded(r, &key, "encrypted part of a transfer", err);
+        return err == SG_NOKEY ? err : store_decoded(r, &key, "encrypted part of a payment", err);
     }
     return store_decoded(r, &key, "transfer", err);
 }
@@ -291,7 +291,7 @@ enum sg_err store_get_fold(struct rows *r, struct span id, struct fold_row *out)
     if (err != SG_OK) {
         return err;
     }
-    return store_decoded(r, &key, "fold row", fold_row_decode(value, out));
+    return store_decoded(r, &key, "payment ID row", fold_row_decode(value, out));
 }
 
 enum sg_err store_fold_content(struct rows *r, const struct fold_row *fold, struct digest *out)
@@ -425,7 +425,7 @@ enum sg_err state_file_removed(struct rows *r, uint64_t file, int64_t *time_ms)
     struct span value;
     enum sg_err err = rows_get(r, key_span(&key), &value);
     if (err == SG_OK && value.n != 8 && value.n != REMOVED_FILE_SIZE) {
-        return store_corrupt(r, &key, "no time of a removed file");
+        return store_corrupt(r, &key, "invalid time of a removed file");
     }
     *time_ms = err == SG_OK ? (int64_t)be64_get(value.p) : 0;
     return err;
@@ -553,7 +553,7 @@ enum sg_err store_get_members(struct rows *r, uint64_t file, struct arena *a, ui
     while (err == SG_OK && (err = kv_next(&c)) == SG_OK) {
         err = members_of(r, rows_key(&c), c.value, &scratch, &row);
         if (err == SG_OK && row.first != all.n / sizeof(**out)) {
-            err = kv_corrupt(r->kv, KV_STATE, rows_key(&c), "members before it are missing");
+            err = kv_corrupt(r->kv, KV_STATE, rows_key(&c), "earlier payments of the file are missing");
         }
         if (err == SG_OK) {
             bytes_append(&all, row.seqs, row.count * sizeof(**out));

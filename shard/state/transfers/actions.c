@@ -8,8 +8,9 @@
 #define ANSWERABLE (AT_BANK | IN(PENDED) | IN(REJECTED) | IN(UNKNOWN))
 
 #define ALREADY_REVERSED "it already has a reversal ('shardgate transfers show' names it)"
-#define ALREADY_DISHONORED \
-    "its return is dishonored, so the money would move twice. Cancel the dishonor first, if it has not gone"
+#define ALREADY_DISHONORED                                                                               \
+    "its return is dishonored, so the money would move twice. Cancel the dishonor first, if it has not " \
+    "been sent"
 #define ALREADY_REPLACED "it was returned and has already been paid again, by a retry or a correction"
 #define RESOLVE_FIRST \
     "the outcome of its upload is not known. Record what the bank has with 'shardgate files resolve'"
@@ -113,7 +114,7 @@ static const char *correct_refusal(const struct payment_facts *f, enum payment_s
         s == PAYMENT_RETURNED && is_code(f->return_reason, "R11"); /* The authorization still stands. */
 
     if (!f->has_noc && !is_r11) {
-        return "the bank has sent no notification of change for it";
+        return "the bank has sent no NOC for it";
     }
     if (s != PAYMENT_RETURNED) {
         return NULL;
@@ -135,7 +136,7 @@ static const char *dishonor_refusal(const struct payment_facts *f, enum payment_
     (void)s;
     (void)a;
     return payment_is_live(f->replacement) || live_retries(f) > 0 ? ALREADY_REPLACED
-               ". Cancel that first, if it has not gone"
+               ". Cancel that first, if it has not been sent"
                                                                   : NULL;
 }
 
@@ -151,7 +152,7 @@ static const char *record_rejected_refusal(const struct payment_facts *f, enum p
                                            struct arena *a)
 {
     if (f->has_noc || f->has_return_exception) {
-        return "a return or a notification of change shows that the bank has sent it on";
+        return "a return or a NOC shows that the bank has forwarded it";
     }
     return record_accepted_refusal(f, s, a);
 }
@@ -183,17 +184,17 @@ static const char *resend_refusal(const struct payment_facts *f, enum payment_st
     const struct file_facts *file = &f->file;
     bool is_rejected = file->answer == FILE_ANSWER_REJECTED;
     if (file->has_requeued && !FAULT_BUG("resent-after-requeue")) {
-        return "payments of it were requeued into another file, and would be paid twice";
+        return "some of its payments were requeued into another file, and would be paid twice";
     }
     if (file->answer != FILE_ANSWER_NONE && !is_rejected) {
-        return "the bank says that it has it, and could pay it twice";
+        return "the bank reports that it has the file, and could pay it twice";
     }
     if (file->has_rejected_entries && !is_rejected) {
         return "the bank has rejected only some of its payments, and would pay the others twice. Use "
                "'shardgate files requeue --entries'";
     }
     if (file->is_confirmed) {
-        return "the bank has confirmed that it has it, and could pay it twice";
+        return "the bank has confirmed that it has the file, and could pay it twice";
     }
     return file->is_forwarded || (file->is_echoed && !is_rejected)
                ? "the bank has reported payments in it, so it has them and could pay them twice"
@@ -205,7 +206,7 @@ static const char *record_delivery_refusal(const struct payment_facts *f, enum p
 {
     (void)a;
     return s == PAYMENT_SENDING && !f->file.is_taken && !f->file.is_never_uploaded
-               ? "it may still be uploaded. To deliver it by hand, fence it first with 'shardgate files take'"
+               ? "it may still be uploaded. To deliver it by hand, first take it with 'shardgate files take'"
                : NULL;
 }
 
@@ -304,7 +305,7 @@ static const char *advice(enum payment_action action, const struct payment_facts
         return unknown_advice(f);
     }
     if (s == PAYMENT_PENDED) {
-        return "When it has, record its answer with 'shardgate files answer'";
+        return "When the bank decides, record its answer with 'shardgate files answer'";
     }
     if (s == PAYMENT_REJECTED) {
         return "No money has moved. 'shardgate files requeue' sends it again";
@@ -323,7 +324,7 @@ static const char *advice(enum payment_action action, const struct payment_facts
     }
     return action == ACTION_REQUEUE && (s == PAYMENT_SENT || s == PAYMENT_SETTLED) &&
                    f->file.answer == FILE_ANSWER_NONE
-               ? "If the bank has told you that it rejected it, give its words with --reason"
+               ? "If the bank has told you that it rejected the payment, record its words with --reason"
                : "";
 }
 

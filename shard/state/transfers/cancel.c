@@ -1,4 +1,5 @@
 #include "proto/base/fault.h"
+#include "shard/ach/calendar/deadline.h"
 #include "shard/ach/import/intake.h"
 #include "shard/ach/rules/validate.h"
 #include "shard/state/families.h"
@@ -30,14 +31,15 @@ static enum sg_err refuse_sealed(struct apply *a, const struct transfer_row *row
     }
     if (err == SG_NOTFOUND && row->file <= a->counters.removed_file) {
         a->result.file = row->file;
-        return apply_refuse(a, SG_CONFLICT, "too late: it was in file %llu, which is being removed",
+        return apply_refuse(a, SG_CONFLICT, "too late: the payment was in file %llu, which is being removed",
                             (unsigned long long)row->file);
     }
     if (err != SG_OK) {
         return store_must(a->rows, &key, err);
     }
     a->result.file = row->file;
-    return apply_refuse(a, SG_CONFLICT, "too late: in file " SPAN_FMT, SPAN_ARG(file.seal.name));
+    return apply_refuse(a, SG_CONFLICT, "too late: the payment is in file " SPAN_FMT,
+                        SPAN_ARG(file.seal.name));
 }
 
 /* The closed window that has this transfer though its file is not made yet. */
@@ -144,23 +146,26 @@ static enum sg_err refuse_unknown(struct apply *a, struct span id)
         return cancel_ahead(a);
     }
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "no transfer with this id was accepted for this routing number");
+        return apply_refuse(a, SG_NOTFOUND, "this routing number has no payment with this ID");
     }
     if (err != SG_OK) {
         return err;
     }
     if (was.ahead_ms != 0) {
-        return is_wanted ? apply_same(a, "cancelled already, before it came")
-                         : apply_refuse(a, SG_CONFLICT, "too late: it was cancelled before it came");
+        return is_wanted
+                   ? apply_same(a, "the payment was already canceled before it arrived")
+                   : apply_refuse(a, SG_CONFLICT, "too late: the payment was canceled before it arrived");
     }
     if (was.state == TRANSFER_CANCELLED && is_wanted) {
-        return apply_same(a, "cancelled already, and removed after its retention");
+        return apply_same(a, "the payment was already canceled, and was removed after its retention period");
     }
     if (was.state == TRANSFER_CANCELLED) {
-        return apply_refuse(a, SG_CONFLICT, "too late: it was cancelled, and removed after its retention");
+        return apply_refuse(a, SG_CONFLICT,
+                            "too late: the payment was canceled, and was removed after its retention period");
     }
     a->result.file = was.file;
-    return apply_refuse(a, SG_CONFLICT, "too late: it was in file %llu, and removed after its retention",
+    return apply_refuse(a, SG_CONFLICT,
+                        "too late: the payment was in file %llu, and was removed after its retention period",
                         (unsigned long long)was.file);
 }
 
@@ -169,10 +174,10 @@ static enum sg_err refuse_unknown(struct apply *a, struct span id)
 static enum sg_err cancel_cancelled(struct apply *a, struct transfer_row *row)
 {
     if (row->is_paid_elsewhere) {
-        return apply_refuse(a, SG_CONFLICT, "too late: it is recorded as paid elsewhere");
+        return apply_refuse(a, SG_CONFLICT, "too late: the payment is recorded as paid elsewhere");
     }
     if (!row->refused || !ach_intake_is_payment(a->command->cancel.id)) {
-        return apply_same(a, "cancelled already, at log index %llu",
+        return apply_same(a, "the payment was already canceled at log index %llu",
                           (unsigned long long)row->cancelled_index);
     }
     struct span reason = apply_text(a, a->command->cancel.reason, REASON_SIZE_MAX);
@@ -266,17 +271,20 @@ static enum sg_err hold(struct apply *a, struct transfer_row *row, struct span r
  * becomes the person's: the screening's answer must not let it go. */
 static enum sg_err hold_again(struct apply *a, struct transfer_row *row, struct span reason)
 {
-    char until[TIME_TEXT_SIZE];
+    char until[DEADLINE_TEXT_SIZE];
     bool is_screened = transfer_is_screened(row);
     int64_t until_ms = is_screened ? 0 : end_of(a->command);
     if (is_screened) {
-        a->result.reason = span_str("it was being screened: held until a person decides");
+        a->result.reason =
+            span_str("the payment was being screened, and is now held until an operator decides");
     } else if (row->held_until_ms == 0) {
-        return apply_same(a, "%s already, at log index %llu, until a person decides",
-                          transfer_state_name(row->state), (unsigned long long)row->held_index);
+        return apply_same(
+            a, "the payment was already %s at log index %llu, and waits for an operator's decision",
+            transfer_state_name(row->state), (unsigned long long)row->held_index);
     }
     if (until_ms != 0 && until_ms <= row->held_until_ms) {
-        return apply_same(a, "held for longer already, until %s", time_text(row->held_until_ms, until));
+        return apply_same(a, "the payment is already held for longer, until %s",
+                          deadline_text(NULL, row->held_until_ms, a->command->time_ms, until));
     }
     row->held_why = reason;
     row->held_again_index =
@@ -309,7 +317,7 @@ enum sg_err state_first_held(struct rows *r, uint64_t *seq, int64_t *until_ms)
     enum sg_err err = kv_next(&c);
     struct span key = err == SG_OK ? rows_key(&c) : SPAN_NONE;
     if (err == SG_OK && (key.n != 17 || (int64_t)be64_get(key.p + 1) <= 0)) {
-        err = kv_corrupt(r->kv, KV_STATE, c.key, "no end of a hold");
+        err = kv_corrupt(r->kv, KV_STATE, c.key, "invalid expiry of a hold");
     } else if (err == SG_OK) {
         *until_ms = (int64_t)be64_get(key.p + 1);
         *seq = be64_get(key.p + 9);
@@ -332,7 +340,7 @@ enum sg_err apply_holds_over(struct apply *a)
         struct state_key key = key_held_until(until_ms, seq);
         err = store_must(a->rows, &key, store_get_transfer(a->rows, seq, a->arena, &row));
         if (err == SG_OK && (row.state != TRANSFER_HELD || row.held_until_ms != until_ms)) {
-            return store_corrupt(a->rows, &key, "its transfer is not held until then");
+            return store_corrupt(a->rows, &key, "the expiry does not match the payment's hold");
         }
         row.released_index = a->index;
         err = err == SG_OK ? store_content(a->rows, &row, a->arena, &t) : err;
@@ -349,7 +357,7 @@ enum sg_err apply_holds_over(struct apply *a)
     if (err != SG_OK && err != SG_NOTFOUND) {
         return err;
     }
-    return count > 0 ? SG_OK : apply_refuse(a, SG_CONFLICT, "there is no payment whose hold is over");
+    return count > 0 ? SG_OK : apply_refuse(a, SG_CONFLICT, "no hold of a payment has expired");
 }
 
 /* One that was set aside is judged anew, as if it came today. What that can't see, the next window's trial does. */
@@ -363,8 +371,9 @@ static enum sg_err refuse_unfit(struct apply *a, const struct transfer_row *row,
     *refused = err == SG_OK && ach_validate(&s, &t, why, sizeof why) != SG_OK;
     return err != SG_OK || !*refused
                ? err
-               : apply_refuse(a, SG_CONFLICT, "no file can be made with it yet: %s; mend that, or cancel it",
-                              why);
+               : apply_refuse(
+                     a, SG_CONFLICT,
+                     "the payment still cannot be put into a file: %s. Fix that, or cancel the payment", why);
 }
 
 enum sg_err decide_release(struct apply *a, struct transfer_row *row, struct span id, struct span reason)
@@ -424,7 +433,8 @@ static enum sg_err record_paid(struct apply *a, struct transfer_row *row, struct
     const char *why = NULL;
     bool is_taken = false;
     if (a->command->level < LEVEL_STATUS) {
-        return apply_refuse(a, SG_INVALID, "recording a payment as paid needs format level %u", LEVEL_STATUS);
+        return apply_refuse(a, SG_INVALID, "recording a payment as paid needs format version %u",
+                            LEVEL_STATUS);
     }
     if (row->is_paid_elsewhere) {
         return apply_same(a, "it is already recorded as paid elsewhere");
@@ -502,20 +512,21 @@ static enum sg_err decide_other(struct apply *a, struct transfer_row *row, struc
     unsigned long long cancelled = row->cancelled_index;
     if (row->state == TRANSFER_CANCELLED) {
         return verdict == SCREEN_REFUSE && row->refused
-                   ? apply_same(a, "refused already, at log index %llu", cancelled)
-                   : apply_refuse(a, SG_CONFLICT, "too late: it was %s at log index %llu",
-                                  row->refused ? "refused" : "cancelled", cancelled);
+                   ? apply_same(a, "the payment was already refused at log index %llu", cancelled)
+                   : apply_refuse(a, SG_CONFLICT, "too late: the payment was %s at log index %llu",
+                                  row->refused ? "refused" : "canceled", cancelled);
     }
     if (verdict == SCREEN_RELEASE && row->released_index != 0) {
-        return apply_same(a, "let go already, at log index %llu", (unsigned long long)row->released_index);
+        return apply_same(a, "the payment was already released at log index %llu",
+                          (unsigned long long)row->released_index);
     }
     if (row->state == TRANSFER_SEALED) {
         return refuse_sealed(a, row);
     }
     return verdict == SCREEN_HOLD ? hold(a, row, reason)
                                   : apply_refuse(a, SG_CONFLICT,
-                                                 "it is not held: the next window takes it, unless it is "
-                                                 "cancelled or held before");
+                                                 "the payment is not held. It goes into the next window "
+                                                 "unless you cancel or hold it first");
 }
 
 /* The screening service decides about its own hold. It can refuse a payment that something else holds, but not release it. */
@@ -549,7 +560,8 @@ enum sg_err apply_screen(struct apply *a)
     struct transfer_row row = {.seq = 0};
     struct span reason = apply_text(a, a->command->screen.reason, REASON_SIZE_MAX);
     if (reason.n == 0 && a->command->screen.verdict != SCREEN_RELEASE) {
-        return apply_refuse(a, SG_INVALID, "say why: it stands beside the transfer");
+        return apply_refuse(a, SG_INVALID,
+                            "this command needs a reason (--reason), which is kept with the payment");
     }
     enum sg_err err = state_transfer_by_id(a->rows, a->command->screen.id, a->arena, &row);
     if (err == SG_NOTFOUND) {
@@ -562,7 +574,7 @@ enum sg_err apply_screen(struct apply *a)
         return record_paid(a, &row, reason);
     }
     if (a->command->screen.is_answer && !transfer_awaits_screening(&row)) {
-        return apply_refuse(a, SG_CONFLICT, "it does not wait for this answer any more");
+        return apply_refuse(a, SG_CONFLICT, "the payment no longer waits for this screening answer");
     }
     if (a->command->screen.is_answer && (a->command->level >= LEVEL_STATUS || row.is_unscreened)) {
         return take_answer(a, &row, reason);
@@ -628,5 +640,5 @@ enum sg_err apply_quarantine(struct apply *a)
     }
     return err != SG_OK || count > 0
                ? err
-               : apply_refuse(a, SG_CONFLICT, "none of them is in the window's way any more");
+               : apply_refuse(a, SG_CONFLICT, "none of these payments blocks the window anymore");
 }

@@ -64,7 +64,7 @@ static enum sg_err find_original(struct apply *a, const struct settings *s, stru
         struct span value;
         err = rows_get(a->rows, key, &value);
         if (err == SG_OK) {
-            err = value.n < FIXED_SIZE ? store_corrupt(a->rows, &d->key, "no batch")
+            err = value.n < FIXED_SIZE ? store_corrupt(a->rows, &d->key, "invalid batch row")
                                        : is_recent(a, s, file, value, &recent);
         }
         d->of = recent ? file : SPAN_NONE;
@@ -85,7 +85,7 @@ static enum sg_err load(struct apply *a, const struct settings *s, struct duplic
         return err;
     }
     if (value.n < FIXED_SIZE || value.n > FIXED_SIZE + TRANSFER_ID_SIZE_MAX) {
-        return store_corrupt(a->rows, &d->key, "no batch");
+        return store_corrupt(a->rows, &d->key, "invalid batch row");
     }
     d->first = be64_get(value.p);
     d->last = be64_get(value.p + 8);

@@ -405,20 +405,22 @@ bool state_ledger_adds_up(const struct ledger_count *c, char why[LEDGER_WHY_SIZE
         {"accepted", "the counters", &all.accepted, &c->claimed.accepted},
         {"pending", "the counters", &all.pending, &c->claimed.pending},
         {"in files", "the counters", &all.sealed, &c->claimed.sealed},
-        {"cancelled", "the counters", &all.cancelled, &c->claimed.cancelled},
+        {"canceled", "the counters", &all.cancelled, &c->claimed.cancelled},
         {"held", "the counters", c->is_held_unsure ? &c->claimed.held : &all.held, &c->claimed.held},
         {"returned", "the counters", &all.returned, &c->claimed.returned},
-        {"in files, abandoned or in a rejected one", "the files", &filed, &c->filed},
+        {"in sealed, abandoned or rejected files", "the files", &filed, &c->filed},
     };
     for (size_t i = 0; i < sizeof(sums) / sizeof(sums[0]); i++) {
         const struct money *f = sums[i].found;
         const struct money *s = sums[i].claimed;
         if (!is_same(f, s)) {
+            char text[4][DOLLARS_TEXT_SIZE];
             (void)snprintf(why, LEDGER_WHY_SIZE,
-                           "%" PRIu64 " payments are %s, of %" PRId64 " and %" PRId64
-                           " cents (debit, credit); %s say %" PRIu64 ", %" PRId64 " and %" PRId64,
-                           f->count, sums[i].what, f->debit.n, f->credit.n, sums[i].by, s->count, s->debit.n,
-                           s->credit.n);
+                           "payments %s: found %" PRIu64 " (debits %s, credits %s), but %s say %" PRIu64
+                           " (debits %s, credits %s)",
+                           sums[i].what, f->count, dollars_text(f->debit, text[0]),
+                           dollars_text(f->credit, text[1]), sums[i].by, s->count,
+                           dollars_text(s->debit, text[2]), dollars_text(s->credit, text[3]));
             return false;
         }
     }

@@ -86,8 +86,8 @@ static enum sg_err company_refusal(const struct fact_reader *r, const struct tra
     if (then != NULL && now != NULL &&
         (!span_eq(then->company_id, now->company_id) ||
          text_cmp_written(then->company_name, now->company_name, true) != 0)) {
-        *why = "its originator's company_id or company_name has changed since it was sent. Restore them "
-               "until this payment has gone, or cancel it";
+        *why = "its originator's company_id or company_name has changed since it was sent. Restore the old "
+               "values until this payment is sent, or cancel it";
     }
     return err;
 }

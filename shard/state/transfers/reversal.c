@@ -13,7 +13,7 @@
 #include "shard/ach/rules/stream.h"
 #include "shard/state/transfers/noc.h"
 
-#define NOBODY "no payment of this id was accepted for this routing number"
+#define NOBODY "this routing number has no payment with this ID"
 
 static bool is_retry(const struct transfer *t)
 {
@@ -55,29 +55,31 @@ static enum transfer_field different_field(const struct transfer *t, const struc
 static const char *kind_fault(const struct transfer *t, const struct transfer *original)
 {
     if (t->after_prenote.n > 0) {
-        return original->prenote ? NULL : "this is no prenote";
+        return original->prenote ? NULL : "the named payment is not a prenote";
     }
     if (original->amount.n == 0 && !is_correction(t)) {
-        return "this moved no money";
+        return "the original payment moved no money";
     }
     if (sec_is_passed(original->sec)) {
-        return "this is of an entry class that is only passed on: bring the bank its reversal in a file of "
-               "its own";
+        return "the original's SEC code is only passed through. Give the bank the reversal in a separate "
+               "file";
     }
     if (is_correction(t)) {
         return NULL;
     }
     if (is_reversal(t)) {
-        return original->reverses.n > 0 ? "this is a reversal itself: make the payment anew instead" : NULL;
+        return original->reverses.n > 0
+                   ? "the named payment is itself a reversal. Submit a new payment instead"
+                   : NULL;
     }
     if (original->reverses.n > 0 || original->retries.n > 0) {
-        return "this is about another payment itself: name that";
+        return "the named payment is a reversal or a retry. Name the original payment instead";
     }
     if (original->side != SIDE_DEBIT) {
-        return "only a debit that came back unpaid is tried again: make the credit anew";
+        return "only a returned debit can be retried. Submit the credit as a new payment";
     }
     return sec_rules(original->sec)->description != NULL
-               ? "a check that was presented again has its own description: submit it anew"
+               ? "a re-presented check has its own description. Submit it as a new payment"
                : NULL;
 }
 
@@ -96,9 +98,10 @@ static const char *content_fault(const struct transfer *t, const struct transfer
     }
     *field = different;
     return arena_printf(a,
-                        different != FIELD_SIDE ? "%s: it is that of the transfer named in %s: leave it out"
-                        : is_reversal(t) ? "%s: a reversal goes the other way than the payment named in %s"
-                                         : "%s: it is that of the transfer named in %s",
+                        different != FIELD_SIDE ? "%s: must match the payment named in %s. Omit the field"
+                        : is_reversal(t)
+                            ? "%s: a reversal must go in the opposite direction of the payment named in %s"
+                            : "%s: must match the payment named in %s",
                         transfer_field_name(different), transfer_original_key(t));
 }
 
@@ -165,10 +168,9 @@ static enum sg_err take_correction(struct rows *r, const struct transfer_row *ro
     }
     if (err == SG_NOTFOUND) {
         rejection_add(out, FIELD_CORRECTS, "corrects: %s",
-                      row->changed == 0
-                          ? "the bank has asked for no change of this ('shardgate changes list')"
-                          : "the bank's file that says what to change is gone: submit the payment anew, with "
-                            "all its fields");
+                      row->changed == 0 ? "the bank has sent no NOC for this payment ('shardgate nocs list')"
+                                        : "the inbound file with its NOC is no longer stored. Submit a new "
+                                          "payment with all its fields");
         return SG_INVALID;
     }
     return err;
@@ -248,8 +250,9 @@ enum sg_err reversal_fill(struct rows *r, struct transfer *t, struct arena *a, s
     if (is_correction(t)) {
         err = take_correction(r, &row, &original, a, out);
         if (err == SG_OK && t->amount.n == 0 && row.returned == 0) {
-            rejection_add(out, FIELD_AMOUNT,
-                          "amount: the payment named in corrects was paid: say what the next one is to have");
+            rejection_add(
+                out, FIELD_AMOUNT,
+                "amount: the payment named in corrects was paid, so give the amount of the next payment");
             err = SG_INVALID;
         }
         if (err != SG_OK) {
@@ -293,26 +296,28 @@ static const char *way_fault(const struct transfer *t, const struct transfer_row
                              const struct file_row *file)
 {
     if (is_correction(t)) {
-        return row->changed != 0 ? NULL : "the bank has asked for no change of this";
+        return row->changed != 0 ? NULL : "the bank has sent no NOC for this payment";
     }
     if (row->state == TRANSFER_CANCELLED) {
-        return "this never went: it was cancelled, or its file was abandoned";
+        return "the original was never sent, because it was canceled or its file was abandoned";
     }
     if (t->after_prenote.n > 0) {
         return row->returned != 0
-                   ? "the receiver's bank has refused this prenote: ask the receiver for the right account"
+                   ? "the receiving bank returned this prenote. Ask the receiver for the correct account"
                : row->changed != 0 ? REVERSAL_PRENOTE_CHANGED
                                    : NULL;
     }
     if (transfer_waits(row->state)) {
-        return is_retry(t) ? "this is in no file yet"
-                           : "this is in no file yet: cancel it instead ('shardgate transfers cancel')";
+        return is_retry(t)
+                   ? "the original is not in a file yet"
+                   : "the original is not in a file yet. Cancel it instead with 'shardgate transfers cancel'";
     }
     if (file->state == FILE_UPLOADED) {
         return NULL;
     }
-    return is_retry(t) ? "the bank does not have its file yet"
-                       : "the bank does not have its file yet: stop that instead ('shardgate files cancel')";
+    return is_retry(t) ? "the bank does not have the original's file yet"
+                       : "the bank does not have the original's file yet. Stop the file instead with "
+                         "'shardgate files cancel'";
 }
 
 /* The receiver's bank has a reversal within so many banking days of the original's settlement, and
@@ -326,15 +331,15 @@ static const char *time_fault(const struct apply *a, const struct settings *s, c
                                    : calendar_next(&s->calendar, row->effective, REVERSAL_BANKING_DAYS);
     uint32_t leaves = a->command->submit.leaves_day;
     if (leaves == 0) {
-        return "the node that leads does not know the day: it lacks this shard's time zone, or its clock is "
+        return "the leader cannot tell today's date, because it lacks this shard's time zone or its clock is "
                "wrong";
     }
     if (leaves <= (uint32_t)limit.n) {
         return NULL;
     }
     return arena_printf(a->arena,
-                        "too late: this settled on %s, a %s could leave until %s, and the next window closes "
-                        "behind that; ask the receiver for the money",
+                        "too late: the original settled on %s, so a %s had to be sent by %s, and the next "
+                        "window closes after that. Ask the receiver for the money",
                         day_text(row->effective, settled), is_retry(t) ? "retry" : "reversal",
                         day_text(limit, last));
 }
@@ -356,7 +361,7 @@ static enum sg_err company_fault(struct apply *a, const struct settings *s, stru
     const struct originator_settings *then = settings_originator(&past->settings, t->originator);
     const struct originator_settings *now = settings_originator(s, t->originator);
     if (then == NULL || now == NULL || !span_eq(then->company_id, now->company_id)) {
-        *why = "the originator's company_id is another one than when this was paid";
+        *why = "the originator's company_id has changed since the original was paid";
     }
     return SG_OK;
 }
@@ -389,15 +394,16 @@ static enum sg_err twice_fault(struct apply *a, const struct transfer *t, const 
         retries += index != 0 ? 1 : 0;
     }
     if (reversed != 0) {
-        *why = arena_printf(a->arena, "this is taken back already, by what was accepted at log index %llu",
+        *why = arena_printf(a->arena,
+                            "the original was already reversed by the entry accepted at log index %llu",
                             (unsigned long long)reversed);
     } else if (retried != 0 && !is_retry(t)) {
         *why = arena_printf(a->arena,
-                            "this came back unpaid and was tried again, by what was accepted at log index "
-                            "%llu: take that back",
+                            "the original was returned, and then retried by the entry accepted at log index "
+                            "%llu. Reverse the retry instead",
                             (unsigned long long)retried);
     } else if (retries == RETRIES_MAX && !FAULT_BUG("retried-thrice")) {
-        *why = "this was tried again twice, which is all that the rules allow";
+        *why = "the original has been retried twice, which is all that the Nacha rules allow";
     }
     return err;
 }
@@ -412,12 +418,13 @@ static enum sg_err corrected_fault(struct apply *a, const struct transfer_row *r
     const struct ach_reason *reason = err == SG_OK ? ach_reason_of(item.item.reason) : NULL;
     err = err == SG_OK || err == SG_NOTFOUND ? live_index(a, row->corrected_by, &corrected) : err;
     if (reason != NULL && reason->may_retry) {
-        *why = "this came back for lack of money: try it again with retries";
+        *why = "the original was returned for lack of funds. Retry it with the field retries";
     } else if (reason != NULL && reason->is_unauthorized) {
-        *why = "this came back as not authorized: the receiver must authorize a new payment first";
+        *why = "the original was returned as unauthorized. The receiver must authorize a new payment first";
     } else if (corrected > row->returned_index) { /* Those before it were next ones. */
         *why = arena_printf(
-            a->arena, "this came back, and was made anew already, by what was accepted at log index %llu",
+            a->arena,
+            "the original was returned, and was already replaced by the payment accepted at log index %llu",
             (unsigned long long)corrected);
     }
     return err;
@@ -430,9 +437,9 @@ static enum sg_err code_fault(struct apply *a, uint64_t returned, const char *su
     enum sg_err err = state_item(a->rows, returned, a->arena, &item);
     const struct ach_reason *reason = err == SG_OK ? ach_reason_of(item.item.reason) : NULL;
     if (reason != NULL && !reason->may_retry) {
-        *why = arena_printf(a->arena,
-                            "%s came back with %s (%s): only what came back with R01 or R09 is tried again",
-                            subject, reason->code, reason->text);
+        *why = arena_printf(
+            a->arena, "%s was returned with %s (%s). Only a debit returned with R01 or R09 may be retried",
+            subject, reason->code, reason->text);
     }
     return err == SG_NOTFOUND ? SG_OK : err;
 }
@@ -443,7 +450,7 @@ static enum sg_err retry_fault(struct apply *a, const struct settings *s, const 
 {
     enum sg_err err = SG_OK;
     for (size_t i = 0; err == SG_OK && *why == NULL && i <= RETRIES_MAX; i++) {
-        const char *subject = i == 0 ? "this" : "its retry";
+        const char *subject = i == 0 ? "the original" : "its retry";
         struct transfer_row before = *row;
         if (i > 0) {
             uint64_t seq = row->retried_by[i - 1];
@@ -454,11 +461,10 @@ static enum sg_err retry_fault(struct apply *a, const struct settings *s, const 
         } else if (before.returned != 0) {
             err = code_fault(a, before.returned, subject, why);
         } else if (shard_fetches_returns(&s->shard)) {
-            *why = arena_printf(
-                a->arena,
-                "no return of %s has come, so the receiver would pay twice: bring the bank's return file "
-                "with 'shardgate inbound put'",
-                subject);
+            *why = arena_printf(a->arena,
+                                "%s has not been returned, so the receiver would pay twice. If the bank has "
+                                "sent a return file, load it with 'shardgate inbound put'",
+                                subject);
         }
     }
     return err;
@@ -481,7 +487,7 @@ static enum sg_err returned_fault(struct apply *a, const struct settings *s, con
     if (is_correction(t)) {
         return corrected_fault(a, row, why);
     }
-    *why = "this came back from its bank: there is nothing to take back ('shardgate transfers show')";
+    *why = "the original was returned, so there is nothing to reverse ('shardgate transfers show')";
     return SG_OK;
 }
 

@@ -14,10 +14,11 @@
 #include "shard/state/rows/effect.h"
 
 /* Nacha Operating Rules, 2.6.2: no entry follows a prenote before the change that its receiving bank asked for is made. */
-#define REVERSAL_DOUBTED "the bank says that this came back: resolve that first ('shardgate exceptions list')"
+#define REVERSAL_DOUBTED \
+    "an exception says that the original was returned. Resolve that first ('shardgate exceptions list')"
 #define REVERSAL_PRENOTE_CHANGED                                                                       \
-    "the receiver's bank wants this prenote changed ('shardgate changes list'): pay with the changed " \
-    "fields, and without after_prenote"
+    "the prenote has a NOC ('shardgate nocs list'). Submit the payment with the corrected fields and " \
+    "without after_prenote"
 
 /* The settings that an original's file was made by, for the next one of the same file. */
 struct reversal_past {

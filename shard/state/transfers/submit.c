@@ -4,6 +4,7 @@
 #include "shard/state/families.h"
 #include "shard/state/rows/counters.h"
 #include "shard/state/inbound/dishonor.h"
+#include "shard/state/rows/reason_show.h"
 #include "shard/state/transfers/exposure.h"
 #include "shard/state/transfers/facts.h"
 #include "shard/state/transfers/receiver.h"
@@ -56,20 +57,20 @@ static void answer_unpaid(struct apply *a, const struct fold_row *fold, struct s
 {
     result->state = state;
     if (fold->seq == 0) {
-        result->reason = span_str(arena_printf(
-            a->arena,
-            "its file was cancelled at log index %llu, before it came: it is not paid; give a corrected file "
-            "another file ID modifier",
-            (unsigned long long)fold->index));
+        result->reason =
+            span_str(arena_printf(a->arena,
+                                  "its file was canceled at log index %llu, before the payment arrived, so "
+                                  "it will not be paid. Give a corrected file a different file ID modifier",
+                                  (unsigned long long)fold->index));
         return;
     }
-    result->reason = span_str(arena_printf(
-        a->arena,
-        "this id was accepted at log index %llu and %s: it is not paid; give a new payment an id of its own",
-        (unsigned long long)result->index,
-        result->refused                   ? "refused by who decided about it"
-        : state == SUBMIT_STATE_CANCELLED ? "cancelled"
-                                          : "its file was abandoned"));
+    result->reason = span_str(arena_printf(a->arena,
+                                           "this ID was accepted at log index %llu and %s, so it will not be "
+                                           "paid. Give a new payment its own ID",
+                                           (unsigned long long)result->index,
+                                           result->refused                   ? "refused in review"
+                                           : state == SUBMIT_STATE_CANCELLED ? "canceled"
+                                                                             : "its file was abandoned"));
 }
 
 /* It is accepted, and waits for a person or for the program that screens payments. */
@@ -81,9 +82,9 @@ static void answer_held(struct apply *a, struct submit_result *result, struct sp
             span_str("it is being screened, and goes into a file when the screening service accepts it");
         return;
     }
-    result->reason = span_str(arena_printf(
-        a->arena, "it goes into no file until 'shardgate transfers release' lets it go: " SPAN_FMT,
-        SPAN_ARG(why)));
+    result->reason =
+        span_str(arena_printf(a->arena, "it is held until an operator runs 'shardgate transfers release': %s",
+                              reason_shown(why, a->arena)));
 }
 
 /* Only a payment that is known to be unpaid gets the advice to use a new id. */
@@ -159,11 +160,10 @@ static enum sg_err answer_known(struct apply *a, const struct fold_row *fold, st
         return answer_folded(a, fold, result);
     }
     reject(result, REJECT_ID_USED, FIELD_ID,
-           arena_printf(
-               a->arena,
-               REASON_ID_USED
-               "with other content: it was accepted at log index %llu; give this transfer an id of its own",
-               (unsigned long long)fold->index));
+           arena_printf(a->arena,
+                        REASON_ID_USED
+                        "with other content: it was accepted at log index %llu. Give this payment its own ID",
+                        (unsigned long long)fold->index));
     return SG_OK;
 }
 
@@ -186,16 +186,16 @@ static enum sg_err answer_too_old(struct apply *a, struct span id, struct submit
         !is_plain ? arena_printf(a->arena, "ended with the status %s: %s", payment_status_name(was.status),
                                  payment_status_meaning(was.status))
         : was.state == TRANSFER_SEALED
-            ? arena_printf(a->arena, "paid, in file %llu: do not submit that payment under another id",
+            ? arena_printf(a->arena, "paid, in file %llu. Do not submit that payment under another ID",
                            (unsigned long long)was.file)
-        : was.file != 0
-            ? arena_printf(a->arena, "not paid, as file %llu was abandoned", (unsigned long long)was.file)
-            : "cancelled: it is not paid";
+        : was.file != 0 ? arena_printf(a->arena, "not paid, because file %llu was abandoned",
+                                       (unsigned long long)was.file)
+                        : "canceled, so it was not paid";
     reject(result, REJECT_TOO_OLD, FIELD_NONE,
            arena_printf(a->arena,
                         REASON_TOO_OLD
-                        "this id was accepted before and %s; it was removed after its retention, and "
-                        "'shardgate transfers trace ID --archive DIR' finds it",
+                        "this ID was accepted before and %s. It was removed after its retention period. To "
+                        "find it, run 'shardgate transfers trace ID --archive DIR'",
                         fate));
     return SG_OK;
 }
@@ -426,13 +426,13 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
         return err;
     }
     if (refused != NULL) {
-        reject(result, REJECT_RULE, is_blocked ? FIELD_ACCOUNT : FIELD_NONE, refused);
+        reject(result, REJECT_RULE, is_blocked ? FIELD_ACCOUNT : FIELD_NONE,
+               reason_shown(span_str(refused), a->arena));
         return SG_OK;
     }
     held = held.n == 0 && is_to_be_screened(s, t, held) ? span_str(HELD_FOR_SCREENING) : held;
     if (!counters_accept(&a->counters, t->side, t->amount)) {
-        reject(result, REJECT_RULE, FIELD_AMOUNT,
-               "amount: the shard's total of all time would be too large to count");
+        reject(result, REJECT_RULE, FIELD_AMOUNT, "amount: the shard's all-time total would overflow");
         return SG_OK;
     }
     s->count++;
@@ -456,8 +456,8 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     err = err == SG_OK ? find_prenote(a, s, t, &prenote) : err;
     if (prenote.n > 0 && held.n == 0) {
         result->prenote = prenote;
-        result->reason =
-            span_str(arena_printf(a->arena, "it waits for the days of prenote " SPAN_FMT, SPAN_ARG(prenote)));
+        result->reason = span_str(arena_printf(
+            a->arena, "it is sent after the waiting period of prenote " SPAN_FMT, SPAN_ARG(prenote)));
     }
     return err == SG_OK ? store_accepted(a, s, t, held, prenote) : err;
 }
@@ -591,17 +591,18 @@ enum sg_err apply_submit(struct apply *a)
 {
     struct state_submission s = {.count = 0};
     if (has_old_key(a) && !FAULT_BUG("account-in-clear")) {
-        return apply_refuse(a, SG_UNAVAILABLE, "this shard encrypts with key %u by now: try again",
+        return apply_refuse(a, SG_UNAVAILABLE, "this shard now encrypts with key %u. Try again",
                             a->counters.key);
     }
     enum sg_err err = apply_settings_now(a, &s.settings);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet: try again");
+        return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet. Try again");
     }
     if (err == SG_OK) {
         s.exposure = exposure_begin(a, &s.settings);
         if (!receivers_begin(a, &s.settings, s.exposure.day, &s.receivers)) {
-            return apply_refuse(a, SG_UNAVAILABLE, "this shard has rules for receivers by now: try again");
+            return apply_refuse(a, SG_UNAVAILABLE,
+                                "this shard's rules for receivers have just changed. Try again");
         }
         err = submit_all(a, &s);
     }

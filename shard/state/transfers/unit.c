@@ -19,7 +19,7 @@ enum sg_err unit_get(struct rows *r, uint64_t seq, struct unit *out)
         return err;
     }
     if (v.n < FIXED_SIZE || v.n > FIXED_SIZE + STREAM_NAME_SIZE_MAX) {
-        return store_corrupt(r, &key, "no balanced batch");
+        return store_corrupt(r, &key, "invalid balanced batch row");
     }
     *out = (struct unit){.seq = seq,
                          .size = be32_get(v.p),

@@ -47,7 +47,7 @@ enum sg_err state_waiting(struct rows *r, struct span stream, struct money *out)
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != ROW_SIZE) {
-        return store_corrupt(r, &key, "no sum of what waits");
+        return store_corrupt(r, &key, "invalid total of pending payments");
     }
     *out = (struct money){.count = be64_get(value.p),
                           .debit = {(int64_t)be64_get(value.p + 8)},
@@ -70,7 +70,7 @@ enum sg_err waiting_write(struct apply *a)
         int64_t debit = m.debit.n + w->cents[SIDE_DEBIT];
         int64_t credit = m.credit.n + w->cents[SIDE_CREDIT];
         if (count < 0 || debit < 0 || credit < 0) {
-            return store_corrupt(a->rows, &key, "less waits of a stream than is taken from it");
+            return store_corrupt(a->rows, &key, "a stream's total of pending payments would be negative");
         }
         be64_put(value, (uint64_t)count);
         be64_put(value + 8, (uint64_t)debit);

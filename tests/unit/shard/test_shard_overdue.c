@@ -17,7 +17,7 @@
 #define HOUR_MS (60 * MINUTE_MS)
 
 /* Monday, 23 November 2026, 10:00 in New York; SD1 10:15 with upload_by 10:30, ND 16:15 without. */
-static struct world *world_with_windows(void)
+static struct world *world_without_payments(void)
 {
     struct world *w = world_new(1);
     w->settings->shard.windows_count = 2;
@@ -25,6 +25,12 @@ static struct world *world_with_windows(void)
     struct command c = {.kind = COMMAND_SETTINGS};
     c.settings.encoded = span_bytes(&w->catalog);
     assert_int_equal(world_apply(w, &c), SG_OK);
+    return w;
+}
+
+static struct world *world_with_windows(void)
+{
+    struct world *w = world_without_payments();
     world_submit_samples(w, "t");
     return w;
 }
@@ -50,7 +56,7 @@ static size_t alerts(struct world *w, const char *text)
     for (size_t i = 0; i < count; i++) {
         char line[512];
         struct bytes sentence = BYTES_NONE;
-        event_sentence(&events[i], &sentence);
+        event_show(&events[i], NULL, &sentence);
         found += span_is(events[i].kind, "alert") &&
                  strstr(span_cstr(span_bytes(&sentence), line, sizeof line), text) != NULL;
         bytes_release(&sentence);
@@ -109,10 +115,10 @@ static void test_told_once(void **state)
     assert_int_equal(owed(w), 1);
     assert_int_equal(alerts(w, "overdue"), 0); /* 10:29 */
     world_run(w, 2 * MINUTE_MS);
-    assert_int_equal(
-        alerts(w, "file 1 of window 2026-11-23/SD1 is overdue (upload_late): it should be at the bank by "
-                  "2026-11-23T15:30:00.000Z and is sealed"),
-        1);
+    assert_int_equal(alerts(w,
+                            "missed its 10:30 AM UTC-5 deadline and is overdue for window 2026-11-23/SD1. It "
+                            "is built but not uploaded"),
+                     1);
     world_run(w, 3 * HOUR_MS);
     assert_int_equal(alerts(w, "overdue"), 1);
     /* The next leader can't know who was told. */
@@ -149,9 +155,46 @@ static void test_not_sealed(void **state)
     w->is_log_held = false;
     loop_after(w->loop, &w->apply, 0);
     world_run(w, 1000);
-    assert_int_equal(alerts(w, "window 2026-11-23/SD1 is overdue"), 1);
-    assert_int_equal(alerts(w, "window 2026-11-23/ND is overdue"), 1);
-    assert_int_equal(alerts(w, "is not all in files yet"), 2);
+    assert_int_equal(alerts(w, "Window 2026-11-23/SD1 missed its 10:01 AM UTC-5 deadline"), 1);
+    assert_int_equal(alerts(w, "Window 2026-11-23/ND missed its 10:01 AM UTC-5 deadline"), 1);
+    assert_int_equal(alerts(w, "Its files are not all built yet"), 2);
+    world_free(w);
+}
+
+/* Two cutoffs were missed with missed_window: hold, and were closed after their deadlines. */
+static void close_late(struct world *w)
+{
+    static const char *const names[] = {"SD1", "ND"};
+    for (size_t i = 0; i < 2; i++) {
+        struct command c = {.kind = COMMAND_CLOSE, .time_ms = loop_wall_ms(w->loop)};
+        c.close.window.day = day_of(2026, 11, 20);
+        (void)snprintf(c.close.window.name, sizeof c.close.window.name, "%s", names[i]);
+        c.close.processing_day = day_of(2026, 11, 23);
+        c.close.upload_by_ms = c.time_ms - (int64_t)HOUR_MS;
+        c.close.late = c.close.hold = true;
+        assert_int_equal(world_apply(w, &c), SG_OK);
+    }
+}
+
+/* The first of them takes all payments. The second is empty, and so are both of a shard without payments. */
+static void test_empty_missed_window_is_not_overdue(void **state)
+{
+    (void)state;
+    struct world *w = world_with_windows();
+    close_late(w);
+    assert_int_equal(owed(w), 1);
+    (void)world_elect(w);
+    world_run(w, MINUTE_MS);
+    assert_int_equal(alerts(w, "overdue for window 2026-11-20/SD1. It is on hold"), 1);
+    assert_int_equal(alerts(w, "2026-11-20/ND"), 0);
+    world_free(w);
+
+    w = world_without_payments();
+    close_late(w);
+    assert_int_equal(owed(w), 0);
+    (void)world_elect(w);
+    world_run(w, MINUTE_MS);
+    assert_int_equal(alerts(w, "overdue"), 0);
     world_free(w);
 }
 
@@ -229,6 +272,7 @@ int main(void)
         cmocka_unit_test(test_cancelled_is_not_owed),
         cmocka_unit_test(test_told_once),
         cmocka_unit_test(test_not_sealed),
+        cmocka_unit_test(test_empty_missed_window_is_not_overdue),
         cmocka_unit_test(test_clock_jumps_over_it),
         cmocka_unit_test(test_by_hand),
     };
