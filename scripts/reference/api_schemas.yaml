@@ -905,10 +905,43 @@ Replica:
   doc: A replica of a shard.
   keys:
     node: text Its node.
-    role: (leader|follower|standby) Its role.
+    role: (leader|follower|standby|voter) Its role. Only a data directory says `voter`, because it cannot know who leads.
     match_index: int? The last log index that it has.
     lag: int? The number of entries that it lacks.
-    state: (ok|installing|rebuilding|unreachable) Its state.
+    state: (ok|installing|rebuilding|unreachable|offline) Its state. Only a data directory says `offline`.
+    term?: int? Its Raft term. This key and those below are present for the answering node's replica. The command line adds them for each replica that answers.
+    last_index?: int? The last index of its log.
+    commit_index?: int? Its commit index.
+    applied_index?: int Its last applied index.
+    lane?: int The lane that it runs on.
+    size_bytes?: int? The size of its log, rows and cached files. Only the command line asks for it.
+    size_is_partial?: bool Whether the replica was too large to count, so that `size_bytes` is a lower bound.
+LeaderChange:
+  doc: A change of a shard's leader, as a replica saw it.
+  keys:
+    term: int The Raft term.
+    time: time When the replica learned of the new leader.
+    leader: text The new leader.
+    from: text? The previous leader, if it is known.
+    cause: (unknown|startup|timeout|disconnected|handover|shutdown|drained|operator|pinned|preferred|spread|lane|slow|clock|key|endpoint) Why it changed. Only the previous leader knows every reason for a transfer, and other replicas may say `handover`.
+    text: text The cause in words.
+NextCutoff:
+  doc: The next window to close.
+  keys:
+    name: text The window's name.
+    closes_at: time Its cutoff.
+    pending: Money The shard's pending payments that are not held. Some may be due in a later window.
+WaitingFile:
+  doc: A file that is not at the bank yet, or a closed window whose files are not all built.
+  keys:
+    file: int? The file's number, or null for a window.
+    state: text The file's state, or `closed` for a window.
+    entries?: int The number of entries in the file.
+    debit_cents?: int Its total debits.
+    credit_cents?: int Its total credits.
+    window: text The day and name of its window.
+    upload_by: time? When it must be at the bank.
+    why: text Why it waits.
 Upload:
   doc: An upload in progress.
   keys:
@@ -983,6 +1016,12 @@ Shard:
     kept_since?: time? When its oldest remaining file was sealed.
     removed_files?: int The number of files that retention has removed.
     streams?: ShardStream[] Its streams.
+    node: text? The node that answered.
+    zone: text? The time zone of its windows.
+    next_cutoff: NextCutoff?
+    waiting: WaitingFile[] The oldest 20 files that are not at the bank yet.
+    waiting_count: int The number of all such files.
+    leader_changes: LeaderChange[]? The last 8 leader changes, newest first, or null if their record is damaged.
 Leader:
   doc: A shard's leader.
   with: [document]

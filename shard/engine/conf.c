@@ -5,6 +5,7 @@
 #include "proto/base/mem.h"
 #include "shard/engine/engine.h"
 #include "shard/engine/guards.h"
+#include "shard/engine/roster.h"
 
 static int compare_nodes(const void *a, const void *b)
 {
@@ -46,6 +47,22 @@ void conf_decode(struct span data, struct raft_configuration *out)
     struct raft_buffer buffer = {.base = (void *)(uintptr_t)data.p, .len = data.n};
     CHECK(guard_g11_configuration(data));
     CHECK(raft_configuration_decode(&buffer, out) == 0);
+}
+
+bool group_roster(struct span data, struct group_status *out)
+{
+    struct raft_configuration conf;
+    if (!guard_g11_configuration(data)) {
+        return false;
+    }
+    conf_decode(data, &conf);
+    out->replicas_count = 0;
+    for (unsigned i = 0; i < conf.n && i < sizeof out->replicas / sizeof out->replicas[0]; i++) {
+        out->replicas[out->replicas_count++] = (struct group_replica){
+            .node = conf.servers[i].id, .is_voter = conf.servers[i].role == RAFT_VOTER};
+    }
+    raft_configuration_close(&conf);
+    return true;
 }
 
 void conf_note(struct conf_change **changes, size_t *count, uint64_t index, struct span data)

@@ -87,6 +87,9 @@ enum sg_err group_remove(struct kv *kv, struct kv_txn *txn, uint64_t id, size_t 
         err = clear(kv, txn, KV_META, 'f', id, &left); /* storage/kept.h */
     }
     if (err == SG_OK) {
+        err = clear(kv, txn, KV_META, 't', id, &left); /* storage/leaders.c */
+    }
+    if (err == SG_OK) {
         err = clear(kv, txn, KV_LOG, 0, id, &left);
     }
     if (err == SG_OK && left > 0) {

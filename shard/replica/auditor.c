@@ -263,6 +263,7 @@ static void send(struct auditor *a, enum step step)
                                .endpoint = &a->endpoint,
                                .place = BANK_STAGING,
                                .to_place = BANK_DROP,
+                               .is_audit_copy = true,
                                .done = answered};
     a->step = step;
     r->data = span_bytes(&a->data[a->part]);

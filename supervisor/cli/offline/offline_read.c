@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "proto/audit.h"
@@ -15,6 +16,7 @@
 #include "supervisor/cli/args.h"
 #include "supervisor/cli/offline/offline.h"
 #include "supervisor/cli/offline/offline_journal.h"
+#include "supervisor/cli/offline/offline_names.h"
 #include "supervisor/config/cluster_yaml.h"
 #include "supervisor/config/key_file.h"
 #include "supervisor/recover/take.h"
@@ -33,8 +35,9 @@ struct reading {
     struct keyring *keys; /* NULL: none was named. */
     unsigned lane;
     struct own_lanes own_lanes;
-    uint32_t used_lanes; /* A bit each; 0: not known. */
-    unsigned lost_lane;  /* One of them that is missing or empty; 0: none that this reader knows of. */
+    struct offline_names names; /* For shards show. */
+    uint32_t used_lanes;        /* A bit each; 0: not known. */
+    unsigned lost_lane;         /* One of them that is missing or empty; 0: none that this reader knows of. */
 };
 
 static enum lane_found answer(struct reading *g, const struct reply *r)
@@ -104,6 +107,9 @@ static void load_own_lanes(struct reading *g, const char *lane_dir)
             g->own_lanes = (struct own_lanes){.generation = 0};
         } else if (take_used_lanes(&kv, txn, &g->used_lanes) != SG_OK) {
             g->used_lanes = 0;
+        }
+        if (g->request->kind == REQUEST_SHARDS_SHOW) {
+            offline_names_read(&kv, txn, &g->names);
         }
         kv_abort(&kv, txn);
     }
@@ -338,7 +344,12 @@ static enum lane_found read_one(struct reading *g)
                             .reveal = request_flag(g->request, "reveal"),
                             .limit = request_arg(g->request, "limit").n > 0 ? (size_t)limit : 0,
                             .zone = zoneinfo_get,
-                            .term = hs.term};
+                            .term = hs.term,
+                            .node_name = offline_name,
+                            .impl = &g->names};
+    args.replica = (struct view_replica){.lane = g->lane,
+                                         .disk_of = g->names.own[0] != '\0' ? g->names.own : NULL,
+                                         .clock_ms = (int64_t)time(NULL) * 1000};
     return read_view(g, &args);
 }
 

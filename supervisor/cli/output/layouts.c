@@ -502,8 +502,8 @@ static const struct column plan_groups[] = {
 static const struct column approvals[] = {{"APPROVED BY", "by", CELL_TEXT}};
 static const struct column unasked[] = {
     {"GROUP", "group", CELL_TEXT},
-    {"FILES", "files_unasked", CELL_NUMBER},
-    {"TRANSFERS", "transfers_unasked", CELL_NUMBER},
+    {"FILES NOT HELD", "files_unasked", CELL_NUMBER},
+    {"PAYMENTS NOT HELD", "transfers_unasked", CELL_NUMBER},
     {"DAMAGE", "why", CELL_TEXT},
 };
 const struct layout layout_backups = {false, {{"backups", NULL, COLUMNS(backups)}}, 1};

@@ -93,11 +93,22 @@ static bool time_parse(const char *text, size_t n, time_t *out, int *ms)
     return true;
 }
 
-static bool is_time(const json_t *text)
+bool table_time_ms(const json_t *value, int64_t *out)
 {
     time_t at;
     int ms;
-    return json_is_string(text) && time_parse(json_string_value(text), json_string_length(text), &at, &ms);
+    if (!json_is_string(value) ||
+        !time_parse(json_string_value(value), json_string_length(value), &at, &ms)) {
+        return false;
+    }
+    *out = (int64_t)at * 1000 + ms;
+    return true;
+}
+
+static bool is_time(const json_t *text)
+{
+    int64_t ms;
+    return table_time_ms(text, &ms);
 }
 
 static void local_time(const json_t *text, struct bytes *out)

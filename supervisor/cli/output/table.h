@@ -58,6 +58,9 @@ void table_csv(const struct column *columns, size_t count, const json_t *rows, b
 /* One value. null, nothing and an empty text are "-". */
 void table_cell(const json_t *value, enum cell_kind kind, struct bytes *out);
 
+/* Read a document's time (RFC 3339 in UTC) as Unix time. Return false if the value is no such time. */
+bool table_time_ms(const json_t *value, int64_t *out);
+
 /* Among ascending rows of shards: the place of this one's row, or of the first behind it. */
 size_t shards_place(const json_t *rows, const char *aba);
 

@@ -17,6 +17,7 @@
 #include "proto/audit.h"
 #include "proto/catalog.h"
 #include "shard/shard.h"
+#include "storage/leaders.h"
 #include "storage/writer.h"
 #include "supervisor/catalog/catalog.h"
 #include "supervisor/node/clocks.h"
@@ -228,6 +229,17 @@ void lane_order(struct shard_order *order);
 
 /* --- The table of slots (lane_slot.c) --------------------------------------------------- */
 
+/* The leader changes that a slot has seen since the node started (lane_history.c). */
+struct lane_history {
+    struct leaders leaders;
+    uint64_t election_term, transfer_term; /* The newest terms with a vote, and with a leadership transfer. */
+    uint64_t intent_term;                  /* This node is handing over the leadership of that term, */
+    enum leader_cause intent;              /* for this cause. */
+    bool is_changed, is_writing;
+    struct leaders writing; /* The job's copy. */
+    struct writer_job job;
+};
+
 /* A shard of a lane. */
 struct lane_slot {
     uint64_t group;
@@ -257,6 +269,7 @@ struct lane_slot {
     char why[256];                        /* Why it is not open, or stopped. */
     enum sg_err open_err;                 /* With shard NULL. */
     struct salvage salvage;
+    struct lane_history history;
     enum slot_stage stage;
     uint64_t
         counted_ms; /* Monotonic: its group may have counted on it then, though it is to go; 0: it is not. */
@@ -296,6 +309,15 @@ void lane_slot_receive(struct lane_slot *s, uint64_t from, const struct message 
 struct log_scope lane_scope(const struct lane *l);
 /* For a group that the owner runs on this lane. */
 struct group_options lane_group_options(struct lane *l, uint64_t group);
+
+/* --- Leader changes and their causes (lane_history.c) ----------------------------------- */
+
+/* Call with each message for the slot, before its shard gets it. */
+void lane_history_hear(struct lane_slot *s, const struct message *m);
+/* Call when this node starts a leadership transfer. */
+void lane_history_intend(struct lane_slot *s, enum leader_cause cause);
+/* Call when s->leader or s->term may have changed. */
+void lane_history_note(struct lane_slot *s);
 
 /* --- Replicas that come and go (lane_place.c) ------------------------------------------- */
 
@@ -430,7 +452,7 @@ bool lane_may_lead(const struct lane_slot *s, uint64_t node, uint64_t now_ms);
 /* May it lead s instead of this node, which should not? The same, but where neither reaches the bank that is no reason to stay. */
 bool lane_may_relieve(const struct lane_slot *s, uint64_t node, uint64_t now_ms);
 /* Hands s over, and says so in the log; why: one word. */
-void lane_hand_over(struct lane_slot *s, uint64_t to, const char *why);
+void lane_hand_over(struct lane_slot *s, uint64_t to, enum leader_cause cause);
 
 /* --- Who is wanted to lead (lane_steer.c) ---------------------------------------------- */
 

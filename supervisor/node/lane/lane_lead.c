@@ -124,11 +124,13 @@ bool lane_may_relieve(const struct lane_slot *s, uint64_t node, uint64_t now_ms)
     return is_fit(s, node) && (!cannot_reach(s, node, now_ms) || cannot_reach(s, s->lane->self->id, now_ms));
 }
 
-void lane_hand_over(struct lane_slot *s, uint64_t to, const char *why)
+void lane_hand_over(struct lane_slot *s, uint64_t to, enum leader_cause cause)
 {
     struct log_scope scope = scope_of(s);
+    lane_history_intend(s, cause);
     enum sg_err err = group_transfer(shard_group(s->shard), to);
-    LOG(LEADER_MOVED, &scope, "to=%s why=%s err=%s", name_of(s->lane, to), why, sg_err_name(err));
+    LOG(LEADER_MOVED, &scope, "to=%s why=%s err=%s", name_of(s->lane, to), leader_cause_name(cause),
+        sg_err_name(err));
 }
 
 uint64_t lane_pause_ms(const struct lane_pause *p, uint64_t least_ms)
@@ -154,6 +156,7 @@ static void slot_give_away(struct lane_slot *s, uint64_t now)
     group_status(shard_group(s->shard), &status);
     uint64_t heir = lane_heir(s->lane, &status);
     if (status.transferee == 0 && heir != 0 && !clock_is_off(s->lane, heir)) {
+        lane_history_intend(s, LEADER_CLOCK);
         enum sg_err err = group_transfer(shard_group(s->shard), heir);
         s->led_since_ms = now; /* Wait again before the next try. */
         struct log_scope scope = scope_of(s);
@@ -184,7 +187,7 @@ static void slot_from_slow(struct lane_slot *s, uint64_t now)
     shard_alert(s->shard, text);
     lane_pause_grow(&s->relieved, s->led_since_ms, now, SLOW_GIVE_AWAY_AFTER_MS);
     s->led_since_ms = now; /* Wait again before the next try. */
-    lane_hand_over(s, heir, "slow");
+    lane_hand_over(s, heir, LEADER_SLOW);
 }
 
 /* Whoever leads encrypts payments and builds files: not this node, without the key. */
@@ -202,6 +205,7 @@ static void slot_to_who_has_key(struct lane_slot *s, uint64_t now)
     if (heir == 0 || is_keyless(s->lane, heir)) {
         LOG_AT(LOG_ERROR, LEADER_NO_KEY, &scope, "key=%u to=nobody why=\"no other node has the key\"", key);
     } else if (status.transferee == 0) {
+        lane_history_intend(s, LEADER_KEY);
         enum sg_err err = group_transfer(shard_group(s->shard), heir);
         LOG(LEADER_NO_KEY, &scope, "key=%u to=%s err=%s", key, name_of(s->lane, heir), sg_err_name(err));
     }
@@ -231,6 +235,7 @@ static void slot_to_who_reaches(struct lane_slot *s, uint64_t now)
                    "%s cannot reach endpoint %s, so leadership is moving to %s, which will try next",
                    l->self->name, s->reach.endpoint, name_of(l, heir));
     shard_alert(s->shard, text);
+    lane_history_intend(s, LEADER_ENDPOINT);
     enum sg_err err = group_transfer(shard_group(s->shard), heir);
     s->led_since_ms = now; /* Wait again before the next try. */
     s->given_ms = now;

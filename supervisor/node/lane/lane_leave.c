@@ -32,6 +32,7 @@ static size_t hand_over_all(struct lane *l)
     size_t led = 0;
     for (size_t i = 0; i < l->slots_count; i++) {
         if (l->slots[i]->shard != NULL) {
+            lane_history_intend(l->slots[i], LEADER_SHUTDOWN);
             led += hand_over(l, shard_group(l->slots[i]->shard));
         }
     }

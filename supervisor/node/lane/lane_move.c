@@ -57,7 +57,7 @@ static enum sg_err begin(struct lane_slot *s, bool is_late, char *why, size_t wh
     if (status.is_leader) {
         uint64_t heir = status.transferee == 0 ? lane_heir(s->lane, &status) : 0;
         if (heir != 0) {
-            lane_hand_over(s, heir, "lane");
+            lane_hand_over(s, heir, LEADER_LANE);
         }
         return SG_BUSY;
     }

@@ -67,6 +67,7 @@ static void shard_changed(void *impl, struct shard *shard)
     group_status(shard_group(shard), &status);
     s->leader = status.stopped ? 0 : status.leader;
     s->term = status.term;
+    lane_history_note(s);
     if (!status.is_ready) {
         s->led_since_ms = 0;
     } else if (s->led_since_ms == 0) {

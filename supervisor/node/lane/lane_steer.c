@@ -117,7 +117,7 @@ static void slot_drain(struct lane_slot *s)
         uint64_t heir = drain_heir(s, &status, why, sizeof why);
         if (heir != 0) {
             s->drained_ms = now;
-            lane_hand_over(s, heir, "drained");
+            lane_hand_over(s, heir, LEADER_DRAINED);
         }
     }
     (void)snprintf(s->stays, sizeof s->stays, "%s", why);
@@ -199,7 +199,7 @@ static bool has_all(const struct group_status *status, uint64_t node)
 }
 
 /* false: it stays for now. */
-static bool slot_move(struct lane_slot *s, uint64_t to, const char *move)
+static bool slot_move(struct lane_slot *s, uint64_t to, enum leader_cause cause)
 {
     struct group_status status;
     uint64_t now = loop_now_ms(s->lane->loop);
@@ -211,7 +211,7 @@ static bool slot_move(struct lane_slot *s, uint64_t to, const char *move)
     }
     atomic_store(&s->lane->board->moved_ms, now);
     s->led_since_ms = now; /* Wait again before the next try. */
-    lane_hand_over(s, to, move);
+    lane_hand_over(s, to, cause);
     return true;
 }
 
@@ -239,7 +239,7 @@ static bool slot_return(struct lane_slot *s, uint64_t now)
     uint64_t back_ms = s->led_since_ms; /* Or it never went: then this is when it was tried. */
 
     if (to == 0 || now - s->led_since_ms < gap_ms || now - s->lane->linked_ms[to - 1] < least_ms ||
-        !slot_move(s, to, to == s->pinned ? "pinned" : "preferred")) {
+        !slot_move(s, to, to == s->pinned ? LEADER_PINNED : LEADER_PREFERRED)) {
         return false;
     }
     lane_pause_grow(&s->returned, back_ms, now, least_ms);
@@ -272,7 +272,7 @@ static bool slot_spread(struct lane_slot *s, uint64_t now)
 {
     bool is_free = s->pinned == 0 && s->preferred == 0 && now - s->led_since_ms >= WANTED_AFTER_MS;
     uint64_t to = is_free ? poorest(s, now) : 0;
-    return to != 0 && slot_move(s, to, "spread");
+    return to != 0 && slot_move(s, to, LEADER_SPREAD);
 }
 
 /* Does a node lead at least two fewer than this one? */

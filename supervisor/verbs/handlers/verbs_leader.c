@@ -194,6 +194,9 @@ static void transfer_try(struct task *t)
         obstacle = "REFUSED_DRAINED"; /* There is nobody else, and it would come back at once. */
     }
     err = obstacle != NULL ? SG_BUSY : group_transfer(g, to);
+    if (err == SG_OK) {
+        lane_history_intend(s, LEADER_OPERATOR);
+    }
     if (err == SG_OK || (err == SG_BUSY && waits)) {
         c->task.run = err == SG_OK ? transfer_poll : transfer_try;
         loop_after(c->lane->loop, &c->task, err == SG_OK ? TRANSFER_FIRST_POLL_MS : TRANSFER_POLL_MS);

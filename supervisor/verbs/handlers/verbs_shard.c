@@ -166,6 +166,7 @@ static void read_start(struct call *c, struct lane_slot *s)
     if (s != NULL) {
         live_copy(&f->live, s->shard);
         f->args.live = &f->live.status;
+        f->args.replica = (struct view_replica){.lane = c->lane->number, .leaders = s->history.leaders};
         f->v.view.submitter = rights_submitter(c);
     } else {
         rights_sight(c, &f->sight);

@@ -6,11 +6,12 @@
 
 #include "shard/ach/build/order.h"
 #include "shard/ach/calendar/deadline.h"
-#include "shard/ach/calendar/window.h"
+
 #include "supervisor/node/node_impl.h"
 #include "supervisor/verbs/views/view.h"
 #include "supervisor/verbs/views/view_disagreement.h"
 #include "shard/state/open/items.h"
+#include "shard/state/rows/reason_show.h"
 
 /* Every trouble is counted, the first ones are told. */
 static void PRINTF_LIKE(3, 4) trouble(struct shard_summary *out, const char *kind, const char *fmt, ...)
@@ -129,14 +130,14 @@ static void fill_uploads(struct shard_summary *out, const struct shard_status *s
     }
 }
 
-static enum sg_err fill_holds(struct shard_summary *out, struct rows *rows, struct arena *a, int64_t now_ms)
+static enum sg_err fill_holds(struct shard_summary *out, struct rows *rows, struct arena *a,
+                              const struct zone *zone, int64_t now_ms)
 {
     struct file_row *files;
     size_t count = 0;
     enum sg_err err = state_files_open_work(rows, a, &files, &count);
 
     for (size_t i = 0; err == SG_OK && i < count; i++) {
-        char reason[REASON_SIZE_MAX + 1];
         char aba[ABA_TEXT_SIZE];
         char dollars[DOLLARS_TEXT_SIZE];
         bool is_on_purpose =
@@ -150,8 +151,7 @@ static enum sg_err fill_holds(struct shard_summary *out, struct rows *rows, stru
                     "--shard %s'",
                     (unsigned long long)seal->file,
                     dollars_text(total_of(seal->totals.debit, seal->totals.credit), dollars),
-                    span_cstr(files[i].reason, reason, sizeof reason), (unsigned long long)seal->file,
-                    shard_text(out, aba));
+                    reason_shown(files[i].reason, a), (unsigned long long)seal->file, shard_text(out, aba));
         }
         if (files[i].state == FILE_SEALED || files[i].state == FILE_CLAIMED ||
             files[i].state == FILE_STAGED) {
@@ -160,7 +160,7 @@ static enum sg_err fill_holds(struct shard_summary *out, struct rows *rows, stru
     }
     finish_uploads(out);
     struct attention *list;
-    err = err == SG_OK ? state_attention(rows, files, count, now_ms, a, &list, &count) : err;
+    err = err == SG_OK ? state_attention_list(rows, files, count, zone, now_ms, a, &list, &count) : err;
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         trouble(out, list[i].kind, "%s", list[i].text);
         out->deliberate_count += list[i].is_deliberate;
@@ -186,7 +186,8 @@ static enum sg_err fill_open_items(struct shard_summary *out, struct rows *rows,
     return err;
 }
 
-static enum sg_err fill_overdue(struct shard_summary *out, struct rows *rows, struct arena *a, int64_t now_ms)
+static enum sg_err fill_overdue(struct shard_summary *out, struct rows *rows, struct arena *a,
+                                const struct zone *zone, int64_t now_ms)
 {
     struct owed *owed;
     size_t count = 0;
@@ -199,21 +200,22 @@ static enum sg_err fill_overdue(struct shard_summary *out, struct rows *rows, st
             out->late_since_ms = out->late_since_ms == 0 || owed[i].by_ms < out->late_since_ms
                                      ? owed[i].by_ms
                                      : out->late_since_ms;
-            trouble(out, "overdue", "%s%s", owed_text(&owed[i], text), owed_advice(&owed[i], advice));
+            trouble(out, "overdue", "%s%s", owed_sentence(&owed[i], zone, now_ms, text),
+                    owed_advice(&owed[i], advice));
         }
     }
     return err;
 }
 
 /* Files that wait for a person or are late. */
-static void fill_files(struct shard_summary *out, struct rows *rows, int64_t now_ms)
+static void fill_files(struct shard_summary *out, struct rows *rows, const struct zone *zone, int64_t now_ms)
 {
     struct arena a = ARENA_INIT;
     enum sg_err err = fill_open_items(out, rows, &a);
-    err = err == SG_OK ? fill_holds(out, rows, &a, now_ms) : err;
+    err = err == SG_OK ? fill_holds(out, rows, &a, zone, now_ms) : err;
 
     if (err == SG_OK) {
-        err = fill_overdue(out, rows, &a, now_ms);
+        err = fill_overdue(out, rows, &a, zone, now_ms);
     }
     if (err != SG_OK) {
         (void)snprintf(out->why, sizeof out->why, "cannot read the shard's files");
@@ -426,7 +428,7 @@ static void fill_rows(struct shard_summary *out, struct rows *rows, const struct
     }
     rows->group = out->group;
     const struct zone *zone = zone_of(rows, o);
-    fill_files(out, rows, now_ms);
+    fill_files(out, rows, zone, now_ms);
     if (state_counters(rows, &counters) == SG_OK) {
         out->accepted_count = counters.accepted_count;
         out->pending_count = counters.pending_count;
@@ -448,16 +450,10 @@ static void fill_next_close(struct shard_summary *out, struct rows *rows, const 
     struct settings s;
     bool has_windows = state_settings(rows, 0, &a, &s) == SG_OK;
     const struct zone *zone = has_windows ? o->zone(o->zone_impl, s.shard.zone) : NULL;
-    struct window_time next = {.close_ms = now_ms};
-    enum sg_err err = zone == NULL ? SG_NOTFOUND : SG_OK;
+    struct window_id id;
 
-    while (err == SG_OK && window_next(&s, zone, next.close_ms, &next) == SG_OK) {
-        struct window_id id = {.day = next.day};
-        struct window_row row;
-        (void)span_cstr(s.shard.windows[next.window].name, id.name, sizeof id.name);
-        err = state_window(rows, &id, &row);
-        out->next_close_ms = err == SG_NOTFOUND ? next.close_ms : 0;
-        next.close_ms++;
+    if (zone == NULL || view_next_window(rows, &s, zone, now_ms, &id, &out->next_close_ms) != SG_OK) {
+        out->next_close_ms = 0;
     }
     arena_release(&a);
 }

@@ -109,6 +109,12 @@ static void put_shard(struct json_out *row, const struct shard_summary *s, const
     put_time(row, "next_close", s->next_close_ms);
 }
 
+static void put_zone(struct json_out *row, const struct node *n, const struct shard_summary *s)
+{
+    const struct catalog_shard *shard = catalog_model_shard(n->model, (struct aba){(uint32_t)s->group});
+    json_out_text(row, "zone", shard == NULL ? span_str("") : shard->settings.zone);
+}
+
 /* led: only those that this node leads, for a tool that has the others' rows from another node. */
 static void shards_done(struct call *c, const struct summary *s)
 {
@@ -147,6 +153,7 @@ static void shards_done(struct call *c, const struct summary *s)
         put_shard(&all, one, leader, unhealthy);
         if (with_day) {
             put_day(&all, one);
+            put_zone(&all, c->node, one);
         }
         json_out_end(&all);
     }

@@ -61,6 +61,7 @@ void verb_ping(struct call *c, struct lane_slot *slot)
                   n->state == NODE_RUNNING && drain == NULL, "quorum", has_quorum, "drained", drain != NULL);
     if (call_flag(c, "caller")) {
         add_caller(c, o);
+        console_add_zone(c, o);
     }
     call_document(c, o);
 }

@@ -2,6 +2,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "shard/state/rows/reason_show.h"
 #include "supervisor/verbs/views/view_parts.h"
 
 void view_add(json_t *object, const char *key, json_t *value)
@@ -30,6 +31,15 @@ json_t *view_text(struct span s)
     text = json_stringn(clean.n == 0 ? "" : (const char *)clean.p, clean.n);
     bytes_release(&clean);
     return text;
+}
+
+json_t *view_reason(struct span stored)
+{
+    struct bytes text = BYTES_NONE;
+    reason_show(stored, &text);
+    json_t *o = view_text(span_bytes(&text));
+    bytes_release(&text);
+    return o;
 }
 
 json_t *view_number(uint64_t n)

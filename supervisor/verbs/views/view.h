@@ -15,6 +15,7 @@
 #include "shard/shard.h"
 #include "shard/state/inbound/returns.h"
 #include "shard/state/rows/event_refs.h"
+#include "storage/leaders.h"
 #include "supervisor/base/sight.h"
 
 /* Where to read from, and how to say why not. */
@@ -38,6 +39,14 @@ struct view {
     void *impl;
 };
 
+/* What 'shards show' needs to know about the answering replica beyond its store. */
+struct view_replica {
+    unsigned lane;
+    struct leaders leaders; /* Changes in a running node's memory, which its store may not have. */
+    const char *disk_of;    /* Offline: the node that the directory belongs to; NULL if unknown. */
+    int64_t clock_ms;       /* Offline: this machine's wall clock. */
+};
+
 /* What a request asks a view for; the spans are the request's. */
 struct view_args {
     struct span id, file, state, status, date;
@@ -47,6 +56,8 @@ struct view_args {
     const struct shard_status *live; /* Of a running node; NULL offline. */
     bool is_sent;                    /* files get: as it goes to the bank. */
     bool members;                    /* files show: its payments. */
+    bool with_size;                  /* shards show: measure the replica. */
+    struct view_replica replica;
 };
 /* from and to are left to the caller, who says why a number is none: 0, UINT64_MAX. */
 struct view_args view_args_of(const struct request *r);
@@ -130,6 +141,8 @@ MUST_USE enum sg_err view_entry_find(struct view *v, uint64_t file, struct span 
 json_t *view_events(struct view *v, uint64_t after);
 /* Return one event as the list has it, with the payments that it is about. */
 json_t *view_event(const struct event_row *e, const struct event_refs *refs);
+/* The same with the times of its sentence in a zone instead of UTC. */
+json_t *view_event_in(const struct event_row *e, const struct event_refs *refs, const struct zone *zone);
 /* A payment that is being screened, with its account in full: for the program that screens it. */
 json_t *view_question(const struct transfer *t, uint64_t seq, uint64_t index, int64_t accepted_ms);
 /* webhooks list: {"v":1,"webhooks":[{"name","state","cursor","behind","taken","taken_at",
@@ -162,6 +175,9 @@ json_t *view_log(struct view *v, uint64_t from, uint64_t to);
 /* shards show: as fixed; live may be NULL (offline: leader null, term as
  * stored, roles unknown). */
 json_t *view_shard(struct view *v, const struct shard_status *live);
+/* Find the first window after now_ms that is not closed, as a leader does. Return SG_NOTFOUND if there is none. */
+MUST_USE enum sg_err view_next_window(struct rows *rows, const struct settings *s, const struct zone *zone,
+                                      int64_t now_ms, struct window_id *id, int64_t *close_ms);
 /* shards settings: what a program must know to judge payments as the leader does. {"v":1,"level"}, and in out
  * settings_encode() of those in force; where the files go and the originators' own accounts are left out. */
 json_t *view_settings(struct view *v, struct bytes *out);

@@ -143,14 +143,14 @@ static json_t *file_details(struct view *v, const struct file_row *f)
         view_add(o, "withdrawn", json_true());
     }
     view_add(o, "sent_again", view_text(f->resent));
-    view_add(o, "reason", view_text(f->reason));
+    view_add(o, "reason", view_reason(f->reason));
     view_add(o, "evidence", f->state == FILE_UPLOADED ? json_string(file_evidence(f)) : json_null());
     view_add(o, "totals_file", f->totals_file == 0 ? json_null() : view_number(f->totals_file));
     view_add(o, "totals_of", f->totals_of == 0 ? json_null() : view_number(f->totals_of));
     view_add(o, "waits_for", f->waits_for == 0 ? json_null() : view_number(f->waits_for));
     view_add(o, "confirm_with", json_string(confirm_with_name(f->confirm_with)));
     view_add(o, "confirmed_at", view_time(f->confirmed_ms));
-    view_add(o, "confirmed_why", view_text(f->confirmed_why));
+    view_add(o, "confirmed_why", view_reason(f->confirmed_why));
     view_add(o, "answered_at", view_time(f->answered_ms));
     view_add(o, "answer_reason", view_text(f->answer_why));
     view_add(o, "answer_inbound", f->answer_inbound == 0 ? json_null() : view_number(f->answer_inbound));

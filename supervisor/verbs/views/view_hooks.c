@@ -2,6 +2,7 @@
 #include "proto/traceparent.h"
 #include "shard/state/rows/event.h"
 #include "supervisor/base/drill_note.h"
+#include "shard/ach/format/reason.h"
 #include "supervisor/verbs/views/view_parts.h"
 #include "shard/state/transfers/status.h"
 
@@ -65,8 +66,24 @@ static enum payment_status status_after(const struct event_row *e, const json_t 
 
 json_t *view_event(const struct event_row *e, const struct event_refs *refs)
 {
+    return view_event_in(e, refs, NULL);
+}
+
+/* Return a field's text. The reason that format version 2 stored for a return code is shown as Nacha's title. */
+static struct span field_text(const struct event_row *e, const struct event_field *f)
+{
+    for (size_t i = 0; span_is(f->name, "reason") && i < e->fields_count; i++) {
+        if (span_is(e->fields[i].name, "code")) {
+            return ach_reason_shown(e->fields[i].text, f->text);
+        }
+    }
+    return f->text;
+}
+
+json_t *view_event_in(const struct event_row *e, const struct event_refs *refs, const struct zone *zone)
+{
     struct bytes text = BYTES_NONE;
-    event_sentence(e, &text);
+    event_show(e, zone, &text);
     json_t *o = json_pack("{s:I,s:I,s:o,s:o,s:o,s:o}", "cursor", (json_int_t)e->cursor, "index",
                           (json_int_t)e->index, "time", view_time(e->time_ms), "kind", view_text(e->kind),
                           "subject", view_text(e->subject), "text", view_text(span_bytes(&text)));
@@ -78,7 +95,7 @@ json_t *view_event(const struct event_row *e, const struct event_refs *refs)
             view_add(o, ARG_TRACEPARENT, view_text(f->text));
         } else if (span_is_printable(f->name) && (f->text.n > 0 || f->number != 0)) {
             view_add(fields, span_cstr(f->name, name, sizeof name),
-                     f->text.n > 0 ? view_text(f->text) : view_number(f->number));
+                     f->text.n > 0 ? view_text(field_text(e, f)) : view_number(f->number));
         }
     }
     struct span drill = span_is(e->kind, "alert") ? drill_note_name(span_bytes(&text)) : SPAN_NONE;

@@ -25,7 +25,7 @@ static json_t *inbound_json(const struct inbound_row *f)
     }
     view_add(o, "same_as", f->same_as != 0 ? view_number(f->same_as) : json_null());
     view_add(o, "by", view_text(f->by));
-    view_add(o, "reason", view_text(f->reason));
+    view_add(o, "reason", view_reason(f->reason));
     return o;
 }
 

@@ -22,7 +22,7 @@ json_t *view_open_items(struct view *v)
         view_add(o, "kind", json_string(open_kinds[items[i].kind].name));
         view_add(o, "since", view_time(items[i].since_ms));
         view_add(o, "text", json_string(open_item_text(&items[i], v->routing_number, &a)));
-        view_add(o, "why", view_text(items[i].why));
+        view_add(o, "why", view_reason(items[i].why));
         view_add(o, "command", json_string(open_item_command(&items[i], v->routing_number, &a)));
         view_append(list, o);
     }

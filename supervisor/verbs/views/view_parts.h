@@ -17,6 +17,8 @@ json_t *view_page(const char *key, json_t *rows, uint64_t next, bool more);
 bool view_fail(struct view *v, enum sg_err err, const char *fmt, ...) PRINTF_LIKE(3, 4);
 /* Return the shard's time zone, or NULL (UTC) if its settings or the zone cannot be read. */
 const struct zone *view_zone(const struct view *v);
+/* Return today's wording of a reason that is stored in a row. */
+json_t *view_reason(struct span stored);
 /* Name of a node, or its number as text in buffer. */
 const char *view_node(const struct view *v, uint64_t id, char buffer[24]);
 /* By number or by name; false with v->err. */

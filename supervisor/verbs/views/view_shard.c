@@ -47,8 +47,9 @@ json_t *view_events(struct view *v, uint64_t after)
         return NULL;
     }
     list = json_array();
+    const struct zone *zone = count > 0 ? view_zone(v) : NULL;
     for (size_t i = 0; i < count; i++) {
-        view_append(list, view_event(&rows[i], &refs[i]));
+        view_append(list, view_event_in(&rows[i], &refs[i], zone));
     }
     arena_release(&a);
     json_t *answer = view_page("events", list, page.next, page.more);

@@ -1,6 +1,6 @@
 /* The column of the table that shows: a verb's view of a shard's rows. */
 #include "supervisor/verbs/table.h"
-#include "supervisor/verbs/views/view.h"
+#include "supervisor/verbs/views/view_inspect.h"
 
 static bool answered(struct view_answer *out, json_t *document)
 {
@@ -10,7 +10,13 @@ static bool answered(struct view_answer *out, json_t *document)
 
 static bool view_of_shard(struct view *v, const struct view_args *a, struct view_answer *out)
 {
-    return answered(out, view_shard(v, a->live));
+    json_t *o = view_shard(v, a->live);
+    if (o == NULL || !view_own_replica(v, a, o) || !view_next_cutoff(v, a, o) || !view_waiting(v, a, o)) {
+        json_decref(o);
+        return false;
+    }
+    view_leader_changes(v, a, o);
+    return answered(out, o);
 }
 
 static bool view_of_settings(struct view *v, const struct view_args *a, struct view_answer *out)
@@ -81,36 +87,14 @@ static json_t *sent_bytes(const struct shard_status *live, const json_t *file)
 /* Return why the file is not at the bank yet: replicas that disagree, or the last error of its upload. */
 static json_t *file_waits(const struct view *v, const struct shard_status *live, const json_t *file)
 {
-    json_t *waits = view_waits(v, live);
     uint64_t id = (uint64_t)json_integer_value(json_object_get(file, "id"));
     const char *state = json_string_value(json_object_get(file, "state"));
     const char *stream = json_string_value(json_object_get(file, "stream"));
     bool is_due = state != NULL && (span_is(span_str(state), file_state_name(FILE_SEALED)) ||
                                     span_is(span_str(state), file_state_name(FILE_CLAIMED)) ||
                                     span_is(span_str(state), file_state_name(FILE_STAGED)));
-    const struct shard_upload_status *cause = NULL;
-    for (size_t i = 0; is_due && live != NULL && i < live->uploads_count; i++) {
-        const struct shard_upload_status *u = &live->uploads[i];
-        /* A failing probe or an earlier file holds up the files behind it. */
-        bool is_ahead = u->file < id &&
-                        (u->stream[0] == '\0' || (stream != NULL && span_is(span_str(stream), u->stream)));
-        if (u->tries > 0 && (u->file == id || (cause == NULL && is_ahead))) {
-            cause = u;
-        }
-    }
-    if (!json_is_null(waits) || cause == NULL) {
-        return waits;
-    }
-    struct bytes text = BYTES_NONE;
-    if (cause->file == 0) {
-        bytes_printf(&text, "the endpoint probe is failing: %s", cause->last_error);
-    } else {
-        bytes_printf(&text, "the upload of file %llu is failing at step %s: %s",
-                     (unsigned long long)cause->file, cause->step, cause->last_error);
-    }
-    waits = view_text(span_bytes(&text));
-    bytes_release(&text);
-    return waits;
+    return is_due ? view_upload_obstacle(v, live, id, stream != NULL ? span_str(stream) : SPAN_NONE)
+                  : view_waits(v, live);
 }
 
 static bool view_of_file(struct view *v, const struct view_args *a, struct view_answer *out)
@@ -271,5 +255,6 @@ struct view_args view_args_of(const struct request *r)
                               .since = request_arg(r, "since"),
                               .members = request_flag(r, "members"),
                               .is_sent = request_flag(r, "sent"),
+                              .with_size = request_flag(r, "size"),
                               .to = UINT64_MAX};
 }

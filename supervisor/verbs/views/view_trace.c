@@ -16,12 +16,12 @@ static void step(json_t *steps, const char *what, int64_t time_ms, uint64_t inde
 }
 
 /* "file.sealed" is a step "sealed". */
-static void step_event(json_t *steps, const struct event_row *e)
+static void step_event(const struct view *v, json_t *steps, const struct event_row *e)
 {
     struct bytes text = BYTES_NONE;
     char kind[NAME_SIZE_MAX + 1];
     const char *dot = strchr(span_cstr(e->kind, kind, sizeof kind), '.');
-    event_sentence(e, &text);
+    event_show(e, view_zone(v), &text);
     step(steps, dot == NULL ? kind : dot + 1, e->time_ms, e->index, span_bytes(&text));
     bytes_release(&text);
 }
@@ -54,7 +54,7 @@ static enum sg_err add_events(struct view *v, json_t *steps, struct span subject
         err = state_events_about(v->rows, &page, subject, &a, &events, &count);
     }
     for (size_t i = 0; err == SG_OK && i < count; i++) {
-        step_event(steps, &events[i]);
+        step_event(v, steps, &events[i]);
     }
     *seen = page.next;
     *more = page.more;

@@ -185,14 +185,14 @@ json_t *view_transfer_row(const struct view *v, const struct transfer_row *row, 
     }
     if (transfer_is_kept(row->state)) {
         view_add(o, "held_index", view_number(row->held_index));
-        view_add(o, "held_why", view_text(row->held_why));
+        view_add(o, "held_why", view_reason(row->held_why));
         if (row->held_until_ms != 0) {
             view_add(o, "held_until", view_time(row->held_until_ms));
         }
     } else if (row->is_paid_elsewhere) {
-        view_add(o, "status_why", view_text(row->held_why));
+        view_add(o, "status_why", view_reason(row->held_why));
     } else if (row->refused) {
-        view_add(o, "refused_why", view_text(row->held_why));
+        view_add(o, "refused_why", view_reason(row->held_why));
     }
     if (row->duplicate_of.n > 0) {
         view_add(o, "duplicate_of", view_text(row->duplicate_of));
