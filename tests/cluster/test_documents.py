@@ -1,221 +1,221 @@
-"""Each command that a document prints behind a "$" is run as printed, on the cluster of docs/examples, and answers in the
-shape that the document shows: the same columns, keys and sentences, whatever their numbers and nodes are.
+"""The examples in the user pages work as printed.
 
-Only addresses, paths of a machine and the day in a file's name are replaced. A command that is added to a document
-fails this test until it has a place in it."""
+Each command that follows a "$" runs on a cluster, and answers in the shape that its page shows: the same columns, keys and
+sentences. Only addresses, paths, dates and file numbers are replaced. A command that is added to a page fails this test until
+it has a place here. YAML examples are validated as part of the files in docs/examples. test_runbooks.py runs the indented
+commands of the operator pages."""
 
 import glob
+import http.server
 import json
 import os
 import re
 import shutil
-import subprocess
+import threading
+import time
+
+import yaml
 
 from bank import Bank
-from harness import BIN, ROOT, Cluster, check, main, same, settings, transfers, until
-from test_keys import encrypted
+from harness import ROOT, Cluster, check, main, same, settings, transfer, transfers, until
+from manual import Reader, blocks, pages
+from returned import returned
+from test_runbooks import PAGES as OPERATOR_PAGES
 
-A, TEST = "231380104", "091000019"
-
-
-def printed():
-    """[(command, what the document shows of its output)]"""
-    found = []
-    for path in sorted(glob.glob(os.path.join(ROOT, "docs", "**", "*.md"), recursive=True)):
-        with open(path, encoding="utf-8") as f:
-            for block in f.read().split("```")[1::2]:
-                for part in re.split(r"^\$ ", block, flags=re.M)[1:]:
-                    command, _, output = part.partition("\n")
-                    found += [(command, output)] if "shardgate " in command else []
-    return found
+A = "231380104"
+CLUSTER_KEYS = {"endpoints", "originators", "calendars", "shards", "defaults", "hooks", "users", "services", "four_eyes", "retention"}
 
 
-def shape(text):
-    """Heads of tables, keys of lists of values, and sentences with # for each word that has a digit."""
-    found, is_table = [], False
-    for line in text.splitlines():
-        if re.fullmatch(r"[A-Z][A-Z0-9_/% ]+", line) and "  " in line:
-            found.append(" ".join(line.split()))
-            is_table = True
-        elif not line:
-            is_table = False
-        elif not is_table and (key := re.match(r"([a-z][\w.]*)  +\S", line)):
-            found.append(key[1])
-        elif not is_table and line != "...":
-            found.append(" ".join("#" if re.search(r"\d", word) else word.removesuffix("s") for word in line.split()))
-    return found
+def block(language, word):
+    """The one example in this language that contains word."""
+    found = [text for text in blocks(language) if word in text]
+    same(len(found), 1, f"{language} examples with {word}")
+    return found[0]
 
 
-class Reader:
-    def __init__(self, c):
-        self.c, self.left, self.wrong = c, printed(), []
-        self.here = {"127.0.0.1:7411": c.nodes[0].client.removeprefix("tcp://"), "127.0.0.1:7499": "127.0.0.1:1",
-                     "/var/lib/shardgate/data": "n1", "/var/lib/shardgate": "n1", "/mnt/old-disk/n1": "old-disk",
-                     "/mnt/backup/demo-n1-20261224T131500Z.sgbackup": "n1.sgbackup"}
+def example(name):
+    with open(os.path.join(ROOT, "docs", "examples", name), encoding="utf-8") as f:
+        return f.read()
 
-    def types(self, begin, status=0, unless_empty="", lost_race=lambda output: False):
-        """The next command of the documents that has these words. unless_empty: a column that is shown only with a value.
-        lost_race: says whether the cluster was faster than the command, and prepares for another try."""
-        command, shown = next(pair for pair in self.left if f"shardgate {begin}" in pair[0])
-        self.left.remove((command, shown))
-        for there, here in self.here.items():
-            command = command.replace(there, here)
-        env = dict(os.environ, PATH=f"{BIN}:{os.environ['PATH']}", SHARDGATE_CONNECT=",".join(n.client for n in self.c.running()))
-        for _ in range(3):
-            done = subprocess.run(command, shell=True, cwd=self.c.dir, env=env, stdout=subprocess.PIPE,
-                                  stderr=subprocess.STDOUT, text=True, timeout=60, check=False)
-            if not lost_race(done.stdout):
-                break
-        answered = shape(done.stdout.replace("test/", "demo/"))
-        shown = shown if unless_empty in done.stdout else shown.replace(unless_empty, "")
-        missing = [line for line in shape(shown) if line not in answered]
-        if missing or done.returncode != status:
-            self.wrong.append(f"$ {command}\n{done.stdout[:1500]}has status {done.returncode}, wanted {status}, and lacks {missing}")
 
-    def write(self, name, text):
-        with open(os.path.join(self.c.dir, name), "w", encoding="utf-8") as f:
-            f.write(text)
+def new_file(r, payments):
+    """Upload these payments in a file, which then stands for the one that the manual names. Return its path at the bank."""
+    r.file = len(r.c.files(A)) + 1
+    r.c.accept(payments)
+    r.c.run("windows", "close", A)
+    return os.path.join("var/bank/a/inbox", r.c.wait_files(A, "uploaded", count=r.file)[0]["name"])
 
-    def read(self, name):
-        with open(os.path.join(self.c.dir, name), encoding="utf-8") as f:
-            return f.read()
+
+# --- The cluster of docs/examples ----------------------------------------------------------------------------------------------
 
 
 def configure(r, c):
     shutil.copytree(os.path.join(ROOT, "docs", "examples"), os.path.join(c.dir, "docs", "examples"))
-    for bank in "abc":
-        for place in ("inbox", "staging"):
-            os.makedirs(os.path.join(c.dir, "var", "bank", bank, place))
-    # A bank that is quick, and no cut-off that might come during the test.
-    example = re.sub(r"rate_limit: 10KiB/s.*", "rate_limit: 1MiB/s", r.read("docs/examples/cluster.yaml"))
-    r.write("docs/examples/cluster.yaml", example)
-    r.write("cluster.yaml", example)
-    r.write("changed.yaml", example.replace('close_at: "16:15"', 'close_at: "16:30"'))
-    for begin in ["apply -f docs"] * 2 + ["apply -f changed"] * 2 + ["apply --check"]:
-        r.types(begin)
-    r.here["diff 41"] = f"diff {c.ask('config', 'history')['versions'][0]['version']}"
-    c.apply(example.replace("1MiB/s", "2MiB/s").replace("endpoints:\n", "endpoints:\n  bank-c: {kind: directory, drop_dir: "
-                                                        "var/bank/c/inbox, staging_dir: var/bank/c/staging}\n"))
-    for begin in ("config history", "config diff", "shards create"):
-        r.types(begin)
-    c.apply(re.sub(f'(  "{TEST}":\n)', r"\1    test: true\n", c.run("export").stdout))
+    for bank in "ab":
+        os.makedirs(os.path.join(c.dir, "var", "bank", bank, "inbox"))
+    quick = re.sub(r"rate_limit: 10KiB/s.*", "rate_limit: 1MiB/s", example("cluster.yaml"))
+    # It is about 4 AM in this zone, so neither a cutoff nor midnight comes during the test.
+    quick = re.sub(r"America/\w+", f"Etc/GMT{(time.gmtime().tm_hour + 7) % 24 - 11:+d}", quick)
+    r.write("docs/examples/cluster.yaml", quick)
+    r.write("cluster.yaml", quick.replace('close_at: "16:15"', 'close_at: "16:30"'))
+    shutil.copy(os.path.join(ROOT, "tests", "compat", "0.2.0", "inputs", "achgateway.yml"), os.path.join(c.dir, "config.yml"))
+    for words in ("apply -f docs", "apply .*--dry-run", "apply", "endpoints probe", "import achgateway"):
+        r.types(words)
 
 
 def pay(r, c):
-    shutil.copy(os.path.join(c.dir, "docs/examples/payments.jsonl"), c.dir)
-    r.types("ach build")
-    lines = [line for line in r.read("payments.jsonl").splitlines() if A in line]
-    r.write("payments.jsonl", "\n".join(lines + [json.dumps({"id": "wrong", "routing_number": A, "amuont": 1})]) + "\n")
-    r.types("transfers submit payments", status=1)
-    for begin in ("shards list -o", "shards show", "windows next", "transfers list", "transfers cancel", "transfers find"):
-        r.types(begin)
-    r.types("transfers hold", status=4)
-    r.types("windows close")
-    name = c.wait_files(A, "uploaded")[0]["name"]
-    r.here["ACH-231380104-20261121-M1-A.ach"] = name
-    r.here["2026-11-21"] = c.ask("events", A)["events"][-1]["time"][:10]
-    for begin in ("transfers trace", "ledger", "windows list", "files list", "files verify", "files totals", "events", "log dump",
-                  "leader history", "hash", "audit list"):
-        r.types(begin)
-    r.types("files cancel", status=4)
-    r.types("transfers submit --shard")
-    r.types("files reverse", status=1)
-    os.remove(os.path.join(c.dir, "var/bank/a/inbox", name))
-    r.types("files resend")
+    payment = block("json", '"routing_number"')
+    r.write("payment.json", payment)
+    r.write("typo.json", payment.replace("inv-1", "inv-2").replace('"amount"', '"amuont"'))
+    r.write("payments.jsonl", example("payments.jsonl"))
+    r.types("transfers submit payment.json")
+    r.types("transfers submit typo", status=1)
+    for words in ("transfers find", "transfers hold", "transfers release", "transfers cancel", "transfers submit docs", "windows next",
+                  "ach build", "windows close"):
+        r.types(words)
+    c.wait_files(A, "uploaded")
+    r.here["--date 2026-11-30"] = "--date " + c.ask("windows", "list", A)["windows"][0]["day"]
+    for words in ("ledger", "files totals", "files confirm", "transfers submit --shard"):
+        r.types(words)
 
-    sent = r.read(glob.glob(os.path.join(c.dir, "test", "*.ach"))[0])
-    r.write("payroll.ach", sent)
-    r.write("vendors.ach", re.sub(r"^(6.{28})\d", r"\g<1>1", sent, count=1, flags=re.M))
-    r.types("transfers submit payroll", status=1)
-    r.write("payroll.ach", r.read("vendors.ach"))
+
+def submit_nacha_files(r, c):
+    r.write("payroll.jsonl", "".join(json.dumps(t) + "\n" for t in transfers(A, 3)))
+    c.run("ach", "build", "payroll.jsonl", "--config", "cluster.yaml", "--shard", A, "--files-today", 35, "--out", "payroll")
+    built = r.read(glob.glob(os.path.join(c.dir, "payroll", "*.ach"))[0])
+    r.write("payroll.ach", built)
+    r.write("vendors.ach", re.sub(r"^(6.{28})\d", r"\g<1>1", built, count=1, flags=re.M))
+    r.types("transfers submit payroll")
     r.types("ach check", status=1)
-    for number in (1, 2, 3):
-        r.write("RET20261121.ach", f"This is no return, for the {number}. time.\n")
-        if number < 3:
-            c.run("inbound", "put", A, "RET20261121.ach")
-    for begin in ("inbound put", "inbound list", "inbound get"):
-        r.types(begin)
 
 
-def operate(r, c):
-    c.run("pause", "--reason", "leaders stay where the documents put them")
-    c.lead(A, c.nodes[0])
-    for begin in ("ping 127.0.0.1:7411", "upgrade status", "shards top", "shards hold", "leader transfer", "replica rebuild"):
-        r.types(begin)
-    r.types("ping 127.0.0.1:7499", status=1)
-    c.hashes_equal(A)
-    c.lead(A, c.nodes[0])
-
-    def moved_by_itself(output):
-        """A leader follows a pin by itself, on a busy machine before the command asks it to."""
-        if "ALREADY_LEADER" in output:
-            c.run("shards", "unpin", A)
-            c.lead(A, c.nodes[0])
-        return "ALREADY_LEADER" in output
-
-    r.types("shards pin", lost_race=moved_by_itself)
-    c.run("shards", "unpin", A)
-    r.types("shards promote")
-    r.types("journal dump", unless_empty="VOTE")
-    for begin in ("journal check", "nodes drain", "nodes undrain", "rebalance", "bench submit",
-                  "drill leader-kill"):
-        r.types(begin)
-    c.run("backup", "take", "--data-dir", "n1", "--out", "n1.sgbackup")
-    r.types("drill restore")
-    r.types("shards retire")
+def get_returns(r, c):
+    """The manual's items 1 to 4 are a return, a NOC, an exception and another return."""
+    items = [(transfer(A, id="rent-nov", side="debit"), "R01", "", None), (transfer(A, id="gym-nov", side="debit"), "C01", "4410024", None),
+             (transfer(A), "R03", "", 1), (transfer(A), "R03", "", None)]
+    sent = r.read(new_file(r, [item[0] for item in items]))
+    places = {line[39:54].strip(): i for i, line in enumerate(re.findall(r"^6.*", sent, re.M))}
+    r.write("RET20261202.ach", returned(sent.encode(), [(places[t["individual_id"]], *answer) for t, *answer in items]).decode())
+    r.types("inbound put")
+    until("the file is read", lambda: c.ask("inbound", "list", A)["inbound"][0]["state"] == "done")
+    for words in ("returns list", "exceptions resolve", "transfers retry", "transfers correct", "returns dishonor"):
+        r.types(words)
 
 
-def replace_machines(r, c):
-    _, n2, n3 = c.nodes
-    until("n2 may stop", lambda: c.cli("nodes", "safe-to-stop", "n2").returncode == 0)
-    r.types("nodes safe-to-stop n2")
-    n2.kill()
-    until("n2 is missed", lambda: c.signs() and c.cli("nodes", "safe-to-stop", "n3").returncode != 0)
-    r.types("nodes safe-to-stop n3", status=4)
-    r.types("status")
-    n2.start()
-    c.wait_up()
-    n3.kill()
-    shutil.move(n3.dir, os.path.join(c.dir, "old-disk"))
-    n3.start().wait_log("node.refused")
-    r.types("nodes replace")
-    n4 = c.machine("n4", zone="rack-2").start()
-    n4.wait_log("node.starting")
-    r.here["tcp://10.0.0.4:7410"] = n4.peer
-    for begin in ("nodes add", "replica move", "op list", "nodes remove"):
-        r.types(begin)
-    os.truncate(os.path.join(c.dir, "old-disk", "lane-1", "data.mdb"), 100)
-    r.types("shards list --data-dir", status=6)
+def repair(r, c):
+    new_file(r, transfers(A, 1))  # It takes the repairs that wait.
+    os.remove(os.path.join(c.dir, new_file(r, transfers(A, 2))))
+    r.types("files resend")
+    new_file(r, transfers(A, 2))
+    c.accept([transfer(A, id="bonus-7", hold=True)])
+    for words in ("files answer", "files requeue", "transfers mark-paid"):
+        r.types(words)
+    same(c.ask("transfers", "show", "bonus-7", "--shard", A)["status"], "paid_elsewhere", "the status after mark-paid")
 
 
-def keep_secrets_and_archives(r, c):
-    """On a cluster with a key, whose days are short."""
-    for node in c.nodes:
-        node.env["SHARDGATE_DAY_MS"] = "10"
-    c.start()
-    c.apply("retention: 100d\n" + settings(A, TEST).replace(f"drop_dir: bank/{TEST}", f"verify_window: 1s, drop_dir: bank/{TEST}"))
-    for aba in (A, TEST):
-        Bank(c, aba)
-        c.accept(transfers(aba, 2))
-        c.run("windows", "close", aba)
-        c.wait_files(aba, "uploaded")
-    r.types("keys list")
-    r.types("files requeue")
-    until("a file waits for an export", lambda: any(sign["kind"] == "retention" for sign in c.signs()), every=0.2)
-    os.mkdir(os.path.join(c.dir, "archive"))
-    r.types("archive create")
+# --- A cluster with certificates -----------------------------------------------------------------------------------------------
 
 
-def test_commands_of_the_documents():
-    with Cluster(settings={"own_lanes": 1}) as c:
-        c.start()
-        r = Reader(c)
-        for part in (configure, pay, operate, replace_machines):
-            part(r, c)
-    with encrypted() as r.c:
-        keep_secrets_and_archives(r, r.c)
+class Screening(http.server.BaseHTTPRequestHandler):
+    """Checks signatures with the manual's function, and gives the manual's answer."""
+
+    SECRET = "a secret"
+
+    def log_message(self, *_):
+        pass
+
+    def do_POST(self):
+        names = {}
+        exec(block("python", "webhook-signature"), names)
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        verdicts = [names["is_authentic"](self.headers, text, self.SECRET.encode()) for text in (body, body + b" ")]
+        answer = block("json", '"decision"').encode()
+        self.send_response(200 if verdicts == [True, False] else 401)
+        self.send_header("Content-Length", str(len(answer)))
+        self.end_headers()
+        self.wfile.write(answer)
+
+
+def let_in(r, c):
+    r.write("pki/users/admin/config.yaml", r.translate(block("yaml", "clusters:")))
+    Bank(c, A)
+    c.apply(settings(A))
+    c.run("users", "add", "admin", "--roles", "admin")
+    r.types("services add")
+    r.types("tokens create")
+
+
+def pay_over_http(r, c):
+    os.mkdir(os.path.join(c.dir, "secrets"))
+    r.write("secrets/screening.key", Screening.SECRET + "\n")
+    os.chmod(os.path.join(c.dir, "secrets/screening.key"), 0o600)
+    with http.server.HTTPServer(("127.0.0.1", 0), Screening) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        url = f"http://127.0.0.1:{server.server_port}/"
+        c.apply(settings(A, more={"screening": f'{{url: "{url}", secret: screening.key, insecure: true}}'}))
+        r.write("payment.json", block("json", '"routing_number"'))
+        r.here |= {"10.1.0.1:7480": c.nodes[0].http, "prod/ca.pem": "pki/ca.pem"}
+        r.types("curl")
+        until("it is held", lambda: "possible name match" in c.run("transfers", "show", "inv-1", "--shard", A).stdout, every=0.1)
+        server.shutdown()
+
+
+def test_commands():
+    r = Reader()
+    for options, parts in (({}, (configure, pay, submit_nacha_files, get_returns, repair)),
+                           ({"name": "prod", "tls": True, "http": True, "settings": {"secrets_dir": "secrets"}}, (let_in, pay_over_http))):
+        with Cluster(**options) as c:
+            c.start()
+            c.run("upgrade", "finalize")
+            r.use(c)
+            for part in parts:
+                part(r, c)
     check(not r.wrong, "\n\n".join(r.wrong))
-    same([command for command, _ in r.left], [], "commands that this test does not type")
+    same(list(r.left), [], "commands that this test does not run")
+
+
+def test_indented_commands_are_on_operator_pages():
+    others = [name for name, text in pages().items() if re.search(r"^ {4,}shardgate ", text, re.M)]
+    same([name for name in others if name not in OPERATOR_PAGES and not name.startswith("runbooks/Shardgate")], [],
+         "pages whose indented commands no test runs")
+
+
+# --- Configuration and C -------------------------------------------------------------------------------------------------------
+
+
+def merge(base, added):
+    """Add one YAML node to another, keeping the spelling of every scalar."""
+    if not isinstance(base, yaml.MappingNode):
+        return added
+    pairs = {key.value: (key, value) for key, value in base.value}
+    for key, value in added.value:
+        pairs[key.value] = (key, merge(pairs[key.value][1], value) if key.value in pairs else value)
+    return yaml.MappingNode(base.tag, list(pairs.values()))
+
+
+def test_configuration():
+    with Cluster() as c:
+        for text in blocks("yaml"):
+            added = yaml.compose(text)
+            first = added.value[0][0].value
+            if first in ("current", "scrape_configs"):  # The CLI's file is in test_commands, and the other is Prometheus's.
+                continue
+            base = example("cluster.yaml" if first in CLUSTER_KEYS else "n1.yaml")
+            if first == "four_eyes":
+                base += "users: {ann: {roles: [admin]}, bob: {roles: [admin]}}\n"
+            with open(os.path.join(c.dir, "merged.yaml"), "w", encoding="utf-8") as f:
+                f.write(yaml.serialize(merge(yaml.compose(base), added)))
+            if first in CLUSTER_KEYS:
+                done = c.cli("apply", "--check", "-f", "merged.yaml")
+                check(done.returncode == 0, f"{text}{done.stderr}")
+            else:
+                found = json.loads(c.cli("doctor", "--config", "merged.yaml", "-o", "json").stdout)["findings"][0]
+                check((found["check"], found["state"]) == ("configuration", "OK"), f"{text}{found}")
+
+
+def test_c_is_quoted_from_the_example():
+    lines = {line.strip() for line in example("embedded.c").splitlines()}
+    same([line for text in blocks("c") for line in text.splitlines() if line not in lines], [], "lines that embedded.c lacks")
 
 
 if __name__ == "__main__":
