@@ -96,10 +96,9 @@ static uint64_t drain_heir(const struct lane_slot *s, const struct group_status 
         }
     }
     if (heir == NULL) {
-        (void)snprintf(
-            why, why_size,
-            "no other node can take over: each is away or drained, lags behind, is slow, has a wrong clock "
-            "or no key, or can't reach the bank");
+        (void)snprintf(why, why_size,
+                       "no other node can take over: each is down, drained, lagging or slow, has a wrong "
+                       "clock or no key, or cannot reach the bank");
     } else if (!l->drain_is_forced && shard_is_near_cutoff(s->shard, why, why_size)) {
         heir = NULL;
     }
@@ -110,7 +109,7 @@ static void slot_drain(struct lane_slot *s)
 {
     struct group_status status;
     uint64_t now = loop_now_ms(s->lane->loop);
-    char why[sizeof s->stays] = "it is on its way";
+    char why[sizeof s->stays] = "the leadership transfer is in progress";
 
     group_status(shard_group(s->shard), &status);
     if (status.is_leader && status.transferee == 0 &&
@@ -118,7 +117,7 @@ static void slot_drain(struct lane_slot *s)
         uint64_t heir = drain_heir(s, &status, why, sizeof why);
         if (heir != 0) {
             s->drained_ms = now;
-            lane_hand_over(s, heir, "drained");
+            lane_hand_over(s, heir, LEADER_DRAINED);
         }
     }
     (void)snprintf(s->stays, sizeof s->stays, "%s", why);
@@ -163,10 +162,10 @@ const char *lane_guest_stays(const struct lane *l, size_t guest)
     group_status(l->guests[guest], &status);
     return !status.is_leader                             ? NULL
            : (l->drained & 1u << (l->self->id - 1)) == 0 ? ""
-           : status.transferee != 0                      ? "it is on its way"
+           : status.transferee != 0                      ? "the leadership transfer is in progress"
            : guest_heir(l, &status) == 0
-               ? "no other node can take over: each is away, drained or slow, or lags behind"
-               : "it is on its way";
+               ? "no other node can take over: each is down, drained, slow or lagging"
+               : "the leadership transfer is in progress";
 }
 
 void lane_drain_step(struct lane *l)
@@ -200,7 +199,7 @@ static bool has_all(const struct group_status *status, uint64_t node)
 }
 
 /* false: it stays for now. */
-static bool slot_move(struct lane_slot *s, uint64_t to, const char *move)
+static bool slot_move(struct lane_slot *s, uint64_t to, enum leader_cause cause)
 {
     struct group_status status;
     uint64_t now = loop_now_ms(s->lane->loop);
@@ -212,7 +211,7 @@ static bool slot_move(struct lane_slot *s, uint64_t to, const char *move)
     }
     atomic_store(&s->lane->board->moved_ms, now);
     s->led_since_ms = now; /* Wait again before the next try. */
-    lane_hand_over(s, to, move);
+    lane_hand_over(s, to, cause);
     return true;
 }
 
@@ -240,7 +239,7 @@ static bool slot_return(struct lane_slot *s, uint64_t now)
     uint64_t back_ms = s->led_since_ms; /* Or it never went: then this is when it was tried. */
 
     if (to == 0 || now - s->led_since_ms < gap_ms || now - s->lane->linked_ms[to - 1] < least_ms ||
-        !slot_move(s, to, to == s->pinned ? "pinned" : "preferred")) {
+        !slot_move(s, to, to == s->pinned ? LEADER_PINNED : LEADER_PREFERRED)) {
         return false;
     }
     lane_pause_grow(&s->returned, back_ms, now, least_ms);
@@ -273,7 +272,7 @@ static bool slot_spread(struct lane_slot *s, uint64_t now)
 {
     bool is_free = s->pinned == 0 && s->preferred == 0 && now - s->led_since_ms >= WANTED_AFTER_MS;
     uint64_t to = is_free ? poorest(s, now) : 0;
-    return to != 0 && slot_move(s, to, "spread");
+    return to != 0 && slot_move(s, to, LEADER_SPREAD);
 }
 
 /* Does a node lead at least two fewer than this one? */

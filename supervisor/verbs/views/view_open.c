@@ -22,14 +22,14 @@ json_t *view_open_items(struct view *v)
         view_add(o, "kind", json_string(open_kinds[items[i].kind].name));
         view_add(o, "since", view_time(items[i].since_ms));
         view_add(o, "text", json_string(open_item_text(&items[i], v->routing_number, &a)));
-        view_add(o, "why", view_text(items[i].why));
+        view_add(o, "why", view_reason(items[i].why));
         view_add(o, "command", json_string(open_item_command(&items[i], v->routing_number, &a)));
         view_append(list, o);
     }
     arena_release(&a);
     if (err != SG_OK) {
         json_decref(list);
-        (void)view_fail(v, err, "the open items cannot be read");
+        (void)view_fail(v, err, "cannot read the open items");
         return NULL;
     }
     return json_pack("{s:i,s:o}", "v", 1, "open_items", list);
