@@ -110,11 +110,20 @@ def paid(bank):
     return sum(len(file.entries) for file in bank.files())
 
 
+def check_sample(output):
+    """The output has the tables and columns that the sample of 'shards show' has."""
+    with open(os.path.join(ROOT, "docs", "operations.md"), encoding="utf-8") as f:
+        tables = f.read().split("```text\n")[1].partition("```")[0].split("\n\n")[1:]
+    for table in tables:
+        heading = " ".join(" ".join(table.splitlines()[:2]).split())
+        check(heading in " ".join(output.split()), f"no {heading!r} in\n{output}")
+
+
 def test_the_banks_server_is_down():
     with shard(bank_is_up=False) as (o, _):
         o.close("sealed")
         o.run("FileLate", "status", "files show")
-        o.run("operations", "files list", "files show")
+        check_sample(o.run("operations", "files list", "files show", "shards show"))
         for page in ("operations", "FileLate", "troubleshooting"):
             o.run(page, "endpoints probe", status=1)
         for page in ("operations", "Taken"):
