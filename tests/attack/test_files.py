@@ -19,7 +19,7 @@ def test_files_of_a_node_are_its_own():
             core = next(line for line in f if line.startswith("Max core file size"))
         same(core.split()[4:6], ["0", "0"], "limits of a core dump")
         n1.kill()
-        for path, mode, words in ((n1.dir, 0o777, "may write into it"), (n1.config, 0o666, "may write to it")):
+        for path, mode, words in ((n1.dir, 0o777, "other users can write to it"), (n1.config, 0o666, "is world-writable")):
             right = os.stat(path).st_mode & 0o777
             os.chmod(path, mode)
             mark = n1.log_mark()

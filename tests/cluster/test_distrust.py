@@ -36,7 +36,7 @@ def test_a_person_names_the_wrong_one():
 
         leader = c.leader(A)
         said = until("status tells of it", lambda: (
-            t := [x for x in attention(c, leader) if "each is right by its own count" in x]) and t[0])
+            t := [x for x in attention(c, leader) if "Each passes its own check" in x]) and t[0])
         command = re.search(r"'shardgate (replica rebuild \d+ (n\d)) --reason TEXT'", said)
         check(command is not None, f"no command in: {said}")
         same(c.others(leader, c.node(command.group(2))), [away], "who is not among the two")
@@ -56,7 +56,7 @@ def test_a_person_names_the_wrong_one():
         c.hashes_equal(A)
         events = c.ask("events", A)["events"]
         check(any("its clock was in its rows" in str(e) and wrong.name in str(e) for e in events), f"events: {events}")
-        told = sum("had wrong rows" in str(e) for e in events)
+        told = sum("had diverged" in str(e) for e in events)
         same(told, 1, "alerts about one rebuild")
         until("nothing is left to say", lambda: not attention(c, c.leader(A)))
         away.start()

@@ -59,7 +59,7 @@ def test_what_was_sent_goes_and_its_ids_stay():
         same(sums.returncode, 0, "hashes of the archive, by coreutils")
         for node in c.nodes:
             until(f"{node.name} has removed it", lambda node=node: not c.files(A, to=[node]), limit=60)
-        check("removed from every replica" in c.run("files", "get", name, status=4).stderr, "files get tells")
+        check("deleted from every replica" in c.run("files", "get", name, status=4).stderr, "files get tells")
         until("its payments have gone", lambda: not c.ask("transfers", "list", A)["transfers"])
         check("sent in file 1" in c.run("transfers", "show", paid[0]["id"], status=4).stderr, "transfers show tells")
         # Years later, without a cluster.

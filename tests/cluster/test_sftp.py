@@ -113,8 +113,8 @@ def test_a_server_that_stands_still():
         c.run("windows", "close", A)
         until("a part grows", lambda: [s for s in bank.parts().values() if s > 1000])
         server.signal(signal.SIGSTOP)
-        trouble(c, A, "no answer within request_timeout")
-        trouble(c, A, "no answer within connect_timeout")
+        trouble(c, A, "no response within request_timeout")
+        trouble(c, A, "no response within connect_timeout")
         c.accept(transfers(B, 3))
         c.run("windows", "close", B)
         c.wait_files(B, "uploaded")
@@ -160,12 +160,12 @@ def test_servers_that_cannot_be_used():
         server = sshd.Sshd(c)
         ok = routing_number(20)
         rows = [
-            ({"host_keys": f'["{server.public("other")}"]'}, "not in the endpoint's host_keys: ssh-ed25519 SHA256:"),
-            ({"key": None, "password": "wrong-password"}, f"refused user {server.user}"),
+            ({"host_keys": f'["{server.public("other")}"]'}, "not in host_keys (ssh-ed25519 SHA256:"),
+            ({"key": None, "password": "wrong-password"}, f"rejected the login of user {server.user}"),
             ({"key": "no-such-file"}, "secret no-such-file in secrets_dir: No such file"),
-            ({"host": "no-such-bank.invalid"}, "finding host no-such-bank.invalid"),
+            ({"host": "no-such-bank.invalid"}, "cannot resolve host no-such-bank.invalid"),
             ({"port": 1}, "Connection refused"),
-            ({"drop_dir": "/no/such/inbox"}, "looking at drop_dir /no/such/inbox: the server says"),
+            ({"drop_dir": "/no/such/inbox"}, "cannot access drop_dir /no/such/inbox: the server replied"),
             ({}, "the server's disk is full"),
         ]
         numbers = [routing_number(21 + i) for i in range(len(rows))]

@@ -187,7 +187,7 @@ def check_status(c):
 def check_usage(c):
     """Exit statuses and hints."""
     wrong = A[:8] + str((int(A[8]) + 1) % 10)
-    for args, status, hint in ((("shard", "list"), 2, "did you mean"), (("shards", "show", wrong), 2, "check digit"),
+    for args, status, hint in ((("shard", "list"), 2, "Did you mean"), (("shards", "show", wrong), 2, "check digit"),
                                (("shards", "show", routing_number(7)), 1, ""), (("transfers",), 2, "")):
         done = c.cli(*args)
         same(done.returncode, status, f"status of {args}: {done.stderr}")
@@ -394,7 +394,7 @@ def check_watched(c, made):
     until("a reason", lambda: os.path.exists(reason) and os.path.getsize(reason))
     same(sorted(os.listdir(os.path.join(c.dir, "failed"))), ["cut.ach", "cut.ach.reason"], "files refused")
     with open(reason, encoding="ascii") as f:
-        check("record-order: the file ends without a file control" in f.read(), "the reason")
+        check("record-order: the file control record is missing" in f.read(), "the reason")
     held = c.ask("transfers", "list", A, "--state", "held")["transfers"]
     same([t["duplicate_of"][-1] for t in held], ["M"] * 60, "payments of the one file, which repeats an earlier one")
     first = c.ask("transfers", "submit", os.path.join(c.dir, "done", "payroll.ach"))["files"][0]

@@ -351,7 +351,7 @@ static void a_torn_tail_is_cut_and_damage_is_not(void **state)
     for (uint64_t at = DISK_SECTOR_BYTES; at < DISK_SECTOR_BYTES + 80; at++) {
         mem_disk_flip_bit(f->m, at, (unsigned)at);
         assert_int_equal(read_behind(f, EPOCH, 0, &last), SG_CORRUPT);
-        assert_string_equal(f->why, "records 3 to 4 of the journal can't be read");
+        assert_string_equal(f->why, "cannot read journal records 3 to 4");
         assert_int_equal(read_behind(f, EPOCH, 4, &last), SG_OK); /* The store has them. */
         mem_disk_flip_bit(f->m, at, (unsigned)at);
     }

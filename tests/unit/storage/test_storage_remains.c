@@ -185,7 +185,8 @@ static void the_journal_remembers_more(void **state)
     mem_kv_open(anew, &kv);
     assert_int_equal(kv_begin(&kv, true, &txn), SG_OK);
     assert_int_equal(remains_copy(&pages, NULL, &kv, txn, &r, why, sizeof why), SG_CORRUPT);
-    assert_string_equal(why, "the journal is missing, and with it votes and entries that others rely on");
+    assert_string_equal(why,
+                        "the journal is missing, along with votes and log entries that other nodes rely on");
     remains_release(&r);
     kv_abort(&kv, txn);
     kv_close(&kv);
@@ -467,7 +468,7 @@ static void a_record_of_an_impossible_size_is_noticed(void **state)
         assert_int_equal(lmdb_pages_check(&pages, why, sizeof why), more == 0 ? SG_OK : SG_CORRUPT);
         lmdb_pages_close(&pages);
     }
-    assert_non_null(strstr(why, "larger than any"));
+    assert_non_null(strstr(why, "exceeds the maximum size"));
     mem_free(data);
 }
 

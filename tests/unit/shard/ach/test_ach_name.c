@@ -58,15 +58,15 @@ static void test_refused_templates(void **state)
     static const struct {
         const char *file_name, *why;
     } rows[] = {
-        {"", "come twice"},
-        {"ACH.txt", "come twice"},
-        {"ACH-{date}.txt", "come twice"},
-        {"ACH-{modifier}.txt", "come twice"},
-        {"{date:%Y%m}{modifier}", "come twice"},
-        {"{date:%m%d}{modifier}", "come twice"},
-        {"{date:%d%j}{modifier}", "come twice"},
+        {"", "names would repeat"},
+        {"ACH.txt", "names would repeat"},
+        {"ACH-{date}.txt", "names would repeat"},
+        {"ACH-{modifier}.txt", "names would repeat"},
+        {"{date:%Y%m}{modifier}", "names would repeat"},
+        {"{date:%m%d}{modifier}", "names would repeat"},
+        {"{date:%d%j}{modifier}", "names would repeat"},
         {"{date}{modifier}{hour}", "{hour}"},
-        {"{date}{modifier}{originator}", "has 2 originators"},
+        {"{date}{modifier}{originator}", "payments of 2 originators"},
         {"{date}{modifier}{}", "{}"},
         {"{Date}{modifier}", "{Date}"},
         {"{date:%Y%m%d%S}{modifier}", "%S"},
@@ -144,7 +144,7 @@ static void test_levels(void **state)
         assert_int_equal(name_check(s, why, sizeof why), SG_OK);
         s->level = 1;
         assert_int_equal(name_check(s, why, sizeof why), SG_INVALID);
-        assert_non_null(strstr(why, "of level 2"));
+        assert_non_null(strstr(why, "not available before format version 2"));
     }
 }
 
@@ -155,17 +155,17 @@ static void test_what_people_bring_in(void **state)
     } rows[] = {
         {"ACH-{routing_number}-{date:%Y%m%d}-{window}-{modifier}.ach", NULL},
         {"{date}{modifier}{window}", NULL},
-        {"{window}{sequence}", "where {window} ends and {sequence} begins"},
-        {"{window}-{date}{sequence}", NULL},       /* No window has a '-' in it. */
-        {"{window}D{sequence}", "where {window}"}, /* Both have a 'D'. */
-        {"{window}d{sequence}", "where {window}"},
+        {"{window}{sequence}", "{window} runs into {sequence}"},
+        {"{window}-{date}{sequence}", NULL},           /* No window has a '-' in it. */
+        {"{window}D{sequence}", "{window} runs into"}, /* Both have a 'D'. */
+        {"{window}d{sequence}", "{window} runs into"},
         {"{window}.{sequence}-{index}", NULL},
-        {"{sequence}{index}", "where {sequence}"},
-        {"{sequence}7{window}", "where {sequence}"},
-        {"{sequence}{date}-{index}", "where {sequence}"},
+        {"{sequence}{index}", "{sequence} runs into"},
+        {"{sequence}7{window}", "{sequence} runs into"},
+        {"{sequence}{date}-{index}", "{sequence} runs into"},
         {"{date}{modifier}#", NULL},
         {"{date}{modifier}({window}{sequence})", NULL},
-        {"{window}{date}{modifier}{sequence}", "where {window}"},
+        {"{window}{date}{modifier}{sequence}", "{window} runs into"},
         {"{date}{modifier}$(x)", "only letters, digits"},
         {"{date}{modifier};1", "only letters, digits"},
     };

@@ -133,7 +133,7 @@ static void what_fits_no_field_is_seen(void **state)
         assert_int_equal(ach_build(s, &header, &entry, 1, &out, &totals), SG_OK);
         enum sg_err err = ach_verify(span_bytes(&out), VERIFY_ALL, &totals, why, sizeof why);
         assert_int_equal(err, i == 0 ? SG_OK : SG_INVALID);
-        assert_true(i == 0 || strstr(why, "line 3: a character that its field does not take") != NULL);
+        assert_true(i == 0 || strstr(why, "line 3: a field contains an invalid character") != NULL);
         bytes_release(&out);
     }
 }

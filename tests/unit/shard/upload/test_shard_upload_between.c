@@ -49,7 +49,7 @@ static void test_a_stranger_of_our_size(void **state)
         assert_int_equal(others, 1);
         assert_int_equal(world_file_state(w, 1), FILE_HOLD);
         struct arena a = ARENA_INIT;
-        assert_int_equal(strncmp((const char *)world_file_row(w, 1, &a).reason.p, "another file stands", 19),
+        assert_int_equal(strncmp((const char *)world_file_row(w, 1, &a).reason.p, "another file named", 18),
                          0);
         arena_release(&a);
         world_free(w);

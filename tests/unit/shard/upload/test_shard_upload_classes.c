@@ -277,7 +277,7 @@ static void test_a_push_that_is_lost(void **state)
         assert_int_equal(world_file_state(w, 1), FILE_STAGED);
         world_run(w, 2 * SECOND_MS);
         assert_int_equal(world_file_state(w, 1), FILE_HOLD);
-        assert_reason(w, "nobody can tell whether the bank got it");
+        assert_reason(w, "it is not known whether the bank received it");
         world_run(w, 3 * HOUR_MS);
         assert_int_equal(world_delivered(w, 1, &others), 0);
         world_free(w);
@@ -523,7 +523,7 @@ static void test_resend_while_it_is_there(void **state)
     assert_int_equal(say(w, COMMAND_RESEND, false, "x"), SG_OK);
     world_run(w, SECOND_MS);
     assert_int_equal(world_file_state(w, 1), FILE_HOLD);
-    assert_reason(w, "another file stands at the bank under the name");
+    assert_reason(w, "is already at the bank, so this one was not");
     world_must_deliver_once(w, 1);
     world_free(w);
 }

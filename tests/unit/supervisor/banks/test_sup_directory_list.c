@@ -125,8 +125,31 @@ static void test_receipts(void **state)
     test_dir_remove(&dir);
 }
 
+/* The copies in audit_dir have no endpoint and no drop_dir that an operator could correct. */
+static void test_missing_audit_directory(void **state)
+{
+    (void)state;
+    struct test_dir dir;
+    char writing[PATH_SIZE], sent[PATH_SIZE];
+    test_dir_make(&dir);
+    (void)snprintf(writing, sizeof writing, "%s/writing", dir.path);
+    (void)snprintf(sent, sizeof sent, "%s/sent", dir.path);
+    struct endpoint_settings e = {
+        .kind = ENDPOINT_DIRECTORY, .staging_dir = span_str(writing), .drop_dir = span_str(sent)};
+    struct bank_request r = {
+        .op = BANK_LIST, .endpoint = &e, .place = BANK_DROP, .name = "*", .is_audit_copy = true};
+    directory_execute(&r);
+    assert_int_equal(r.answer, BANK_FAILED);
+    assert_non_null(strstr(r.text, "correct audit_dir"));
+    assert_null(strstr(r.text, "drop_dir"));
+    assert_null(strstr(r.text, "endpoint"));
+    assert_non_null(strstr(list(&e, BANK_DROP, "*").text, "cannot open drop_dir"));
+    test_dir_remove(&dir);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_list), cmocka_unit_test(test_receipts)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_missing_audit_directory),
+                                       cmocka_unit_test(test_list), cmocka_unit_test(test_receipts)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

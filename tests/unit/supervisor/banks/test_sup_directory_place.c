@@ -49,15 +49,15 @@ static void test_places_are_told_apart_by_what_they_are(void **state)
     static const struct {
         const char *staging, *drop, *text; /* NULL: sound. */
     } rows[] = {
-        {"x/../inbox", "inbox", "is drop_dir under another name"},
-        {"link", "inbox", "is drop_dir under another name"},
-        {"inbox", "link", "is drop_dir under another name"},
-        {"inbox/staging", "inbox", "lies inside drop_dir"},
-        {"link/deep", "inbox", "lies inside drop_dir"},
-        {"n1/staging", "inbox", "staging_dir lies in the data directory of a node"},
-        {"x/../n1/a", "inbox", "staging_dir lies in the data directory of a node"},
-        {"x/staging", "n1/a", "drop_dir lies in the data directory of a node"},
-        {"x/staging", "n1", "drop_dir lies in the data directory of a node"},
+        {"x/../inbox", "inbox", "and drop_dir are the same directory"},
+        {"link", "inbox", "and drop_dir are the same directory"},
+        {"inbox", "link", "and drop_dir are the same directory"},
+        {"inbox/staging", "inbox", "is inside drop_dir"},
+        {"link/deep", "inbox", "is inside drop_dir"},
+        {"n1/staging", "inbox", "staging_dir is inside a node's data directory"},
+        {"x/../n1/a", "inbox", "staging_dir is inside a node's data directory"},
+        {"x/staging", "n1/a", "drop_dir is inside a node's data directory"},
+        {"x/staging", "n1", "drop_dir is inside a node's data directory"},
         {"x/staging", "inbox", NULL},
         {"x", "x/inbox", NULL}, /* The other way round shows the bank nothing. */
     };
@@ -128,11 +128,11 @@ static void test_endpoints_stay_where_they_may(void **state)
         {"ok/new/", "ok/inbox", NULL},
         {"out/../ok/staging", "ok/inbox", NULL},
         {"ok/staging", "inner/inbox", NULL}, /* A link from outside to inside. */
-        {"ok/staging", "out", "drop_dir lies, whatever its name says, in none"},
-        {"ok/staging", "ok/link", "drop_dir lies, whatever its name says, in none"},
-        {"ok/link/new", "ok/inbox", "staging_dir lies, whatever its name says, in none"},
-        {"out/new", "ok/inbox", "staging_dir lies, whatever its name says, in none"},
-        {"ok/../out", "ok/inbox", "staging_dir lies, whatever its name says, in none"},
+        {"ok/staging", "out", "drop_dir resolves to a path outside"},
+        {"ok/staging", "ok/link", "drop_dir resolves to a path outside"},
+        {"ok/link/new", "ok/inbox", "staging_dir resolves to a path outside"},
+        {"out/new", "ok/inbox", "staging_dir resolves to a path outside"},
+        {"ok/../out", "ok/inbox", "staging_dir resolves to a path outside"},
     };
     static const char *const dirs[] = {"ok", "ok/inbox", "ok/staging", "out"};
     struct allowed allowed;
@@ -199,7 +199,7 @@ static void test_a_link_swapped_later_leads_nowhere(void **state)
     (void)snprintf(swapped.to_name, sizeof swapped.to_name, "F");
     directory_execute_within(&allowed, &swapped);
     assert_int_equal(swapped.answer, BANK_FAILED);
-    assert_non_null(strstr(swapped.text, "drop_dir lies"));
+    assert_non_null(strstr(swapped.text, "drop_dir resolves to a path outside"));
     (void)snprintf(drop, sizeof drop, "%s/out", dir.path);
     assert_int_equal(rmdir(drop), 0);
     test_dir_remove(&dir);
@@ -217,15 +217,15 @@ static void test_names_are_judged_as_paths(void **state)
         {"/srv", NULL},
         {"/srv/x", NULL},
         {"/var/spool/../spool/x", NULL},
-        {"/srvx", "none of the directories"},
-        {"/srv/../etc", "none of the directories"},
-        {"../../../../../../../../../etc/cron.d", "none of the directories"},
+        {"/srvx", "outside the directories"},
+        {"/srv/../etc", "outside the directories"},
+        {"../../../../../../../../../etc/cron.d", "outside the directories"},
         {"/etc", "allowed_dirs in the node files"},
         {"/proc/self", "(/"},
-        {"/", "none of the directories"},
-        {"", "is no path"},
-        {"var/n1", "lies in the data directory of this node"},
-        {"in/../var/n1/spool", "lies in the data directory of this node"},
+        {"/", "outside the directories"},
+        {"", "is not a valid path"},
+        {"var/n1", "is inside this node's data directory"},
+        {"in/../var/n1/spool", "is inside this node's data directory"},
         {"var/n10", NULL},
     };
     struct allowed a;

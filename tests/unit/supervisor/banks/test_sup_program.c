@@ -212,11 +212,11 @@ static void each_broken_promise_is_found(void **state)
 {
     (void)state;
     static const char *const said[FAULTS] = {
-        [CREATES_TWICE] = "promise 1: create a name that is there: DONE is answered, and not EXISTS",
-        [REPLACES] = "promise 2: rename to a name that is there",
-        [KEEPS_OLD_NAME] = "promise 2: look at the old name",
-        [IS_NOT_ATOMIC] = "promise 1: several create one name at once",
-        [LOSES_BYTES] = "look at a created file: it has",
+        [CREATES_TWICE] = "promise 1: create an existing name: got DONE, expected EXISTS",
+        [REPLACES] = "promise 2: rename to an existing name",
+        [KEEPS_OLD_NAME] = "promise 2: look up the old name",
+        [IS_NOT_ATOMIC] = "promise 1: concurrent creates of one name",
+        [LOSES_BYTES] = "look up a new file: the size is",
         [KNOWS_NO_ABSENCE] = "the place is asleep",
     };
     for (enum fault fault = CREATES_TWICE; fault < FAULTS; fault++) {
@@ -324,7 +324,7 @@ static void a_node_without_the_program_fails(void **state)
     struct bank_request r = request(&u, BANK_PROBE);
     assert_int_equal(execute(&u, &r), BANK_FAILED);
     assert_int_equal(r.found, BANK_CLASS_UNKNOWN);
-    assert_non_null(strstr(r.text, "no program that has an endpoint memory"));
+    assert_non_null(strstr(r.text, "does not provide endpoint memory"));
 }
 
 /* With its own keys only, and printed so that reading it gives the same. */

@@ -222,7 +222,7 @@ static void test_kinds_of_keys(void **state)
         r.auth[0] = (struct auth_settings){.kind = AUTH_KEY, .secret = span_str("other")};
         if (keys[i].passphrase != NULL) {
             struct bank_request without = ask(&r, BANK_PROBE, "probe");
-            assert_text(without, BANK_FAILED, "secret other in secrets_dir is no private key");
+            assert_text(without, BANK_FAILED, "cannot read secret other in secrets_dir as a private key");
             write_secret(&r, "phrase", keys[i].passphrase, 0600);
             r.auth[0].passphrase = span_str("phrase");
         }
@@ -272,12 +272,12 @@ static void test_a_certificate(void **state)
     (void)fclose(f);
     sshd_again(&r.sshd);
     r.auth[0] = (struct auth_settings){.kind = AUTH_KEY, .secret = span_str("other")};
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "refused user");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "rejected the login of user");
     r.auth[0].certificate = span_str("other-cert.pub");
     assert_answer(ask(&r, BANK_PROBE, "probe"), BANK_OK);
     hang_up(&r);
     r.auth[0].certificate = span_str("other.pub");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "no OpenSSH certificate");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "as an OpenSSH certificate");
     rig_release(&r);
 }
 
@@ -290,7 +290,7 @@ static void test_an_unknown_host_key(void **state)
     rig_make(&r, "");
     r.pinned = span_str("ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqqq");
     struct bank_request q = ask(&r, BANK_CREATE, "T");
-    assert_text(q, BANK_FAILED, "not in the endpoint's host_keys: ssh-ed25519 SHA256:");
+    assert_text(q, BANK_FAILED, "not in host_keys (ssh-ed25519 SHA256:");
     assert_null(r.session);
     assert_int_equal(access(r.staging, F_OK), -1);
     rig_release(&r);
@@ -304,13 +304,13 @@ static void test_a_login_that_is_refused(void **state)
     sshd_keygen(r.dir.path, (const char *[]){"-t", "ed25519", "-N", "", "-f", "other", NULL});
     write_secret(&r, "password", "a wrong password\n", 0600);
     r.auth[0].secret = span_str("other");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "0 of 1 in auth accepted");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "accepted 0 of 1 auth methods");
     r.auth[0] = (struct auth_settings){.kind = AUTH_PASSWORD, .secret = span_str("password")};
     struct bank_request q = ask(&r, BANK_PROBE, "probe");
-    assert_text(q, BANK_FAILED, "refused user");
+    assert_text(q, BANK_FAILED, "rejected the login of user");
     assert_null(strstr(q.text, "wrong password")); /* No secret in a text. */
     r.auth[0].kind = AUTH_KEYBOARD;
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "refused user");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "rejected the login of user");
     /* The next way is tried when the first is refused. */
     r.auth[1] = (struct auth_settings){.kind = AUTH_KEY, .secret = span_str("key")};
     r.endpoint.sftp.auth_count = 2;
@@ -323,7 +323,7 @@ static void test_two_ways_together(void **state)
     (void)state;
     struct rig r;
     rig_make(&r, "AuthenticationMethods publickey,publickey");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "1 of 1 in auth accepted, it wants key");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "accepted 1 of 1 auth methods and requires key");
     char path[PATH_SIZE], one[KEY_TEXT_SIZE], two[KEY_TEXT_SIZE];
     sshd_keygen(r.dir.path, (const char *[]){"-t", "ed25519", "-N", "", "-f", "other", NULL});
     sshd_public_key(r.dir.path, "key", one);
@@ -348,13 +348,13 @@ static void test_secrets_that_cannot_be_used(void **state)
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "secret absent in secrets_dir: No such file");
     write_secret(&r, "open", "x", 0644);
     r.auth[0].secret = span_str("open");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "other users can't read");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "other users cannot read");
     write_secret(&r, "empty", "\n", 0600);
     r.auth[0].secret = span_str("empty");
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "is empty");
     write_secret(&r, "text", "no key\n", 0600);
     r.auth[0].secret = span_str("text");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "no private key");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "as a private key");
     r.auth[0].secret = span_str("../key");
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "without a directory");
     struct bank_request q = {.op = BANK_PROBE, .endpoint = &r.endpoint, .place = BANK_STAGING, .name = "p"};
@@ -374,7 +374,7 @@ static void test_servers_that_cannot_be_reached(void **state)
     sshd_stop(&r.sshd);
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "Connection refused");
     r.endpoint.sftp.host = span_str("no-such-bank.invalid");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "finding host no-such-bank.invalid");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot resolve host no-such-bank.invalid");
     r.endpoint.sftp.host = span_str("127.0.0.1");
     r.endpoint.sftp.source_address = span_str("192.0.2.1");
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "source_address");
@@ -412,11 +412,11 @@ static void test_a_server_that_hangs(void **state)
     assert_answer(ask(&r, BANK_CREATE, "T"), BANK_OK);
     sshd_signal(&r.sshd, SIGSTOP);
     uint64_t begun_ms = tcp_now_ms();
-    assert_text(ask(&r, BANK_STAT, "T"), BANK_DOUBT, "no answer within request_timeout");
+    assert_text(ask(&r, BANK_STAT, "T"), BANK_DOUBT, "no response within request_timeout");
     assert_in_range(tcp_now_ms() - begun_ms, 300, 2000);
     r.endpoint.sftp.connect_timeout_ms = 300;
     begun_ms = tcp_now_ms();
-    assert_text(ask(&r, BANK_STAT, "T"), BANK_FAILED, "no answer within connect_timeout");
+    assert_text(ask(&r, BANK_STAT, "T"), BANK_FAILED, "no response within connect_timeout");
     assert_in_range(tcp_now_ms() - begun_ms, 300, 2000);
     sshd_signal(&r.sshd, SIGCONT);
     r.endpoint.sftp.connect_timeout_ms = 60000;
@@ -429,9 +429,9 @@ static void test_a_read_only_server(void **state)
     (void)state;
     struct rig r;
     rig_make(&r, "ForceCommand internal-sftp -R");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "ask the bank for the right");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "Ask the bank for permission");
     assert_int_equal(mkdir(r.staging, 0700), 0);
-    assert_text(ask(&r, BANK_CREATE, "T"), BANK_FAILED, "ask the bank for the right");
+    assert_text(ask(&r, BANK_CREATE, "T"), BANK_FAILED, "Ask the bank for permission");
     rig_release(&r);
 }
 
@@ -512,7 +512,7 @@ static void test_agent_keeps_connections(void **state)
     r.endpoint.sftp.user = span_str("nobody-of-that-name"); /* Another login is another connection. */
     send(bank, &r, &a[0], BANK_STAT);
     (void)test_loop_run(t);
-    assert_text(a[0].request, BANK_FAILED, "refused user nobody-of-that-name");
+    assert_text(a[0].request, BANK_FAILED, "rejected the login of user nobody-of-that-name");
     bank_agent_free(agent);
     assert_connections(&r, 0);
     test_loop_free(t);

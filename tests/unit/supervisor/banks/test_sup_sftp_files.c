@@ -86,7 +86,7 @@ static void test_list(void **state)
     struct rig r;
     char name[PATH_SIZE + 16];
     rig_make(&r);
-    assert_text(ask(&r, BANK_LIST, BANK_STAGING, "*"), BANK_FAILED, "listing");
+    assert_text(ask(&r, BANK_LIST, BANK_STAGING, "*"), BANK_FAILED, "cannot list");
     (void)snprintf(name, sizeof name, "%s/old.ack", r.drop);
     assert_int_equal(mkdir(name, 0700), 0); /* No file. */
     make_file(r.drop, "1.txt");
@@ -138,7 +138,7 @@ static void test_receipts(void **state)
     rig_make(&r);
     (void)snprintf(out, sizeof out, "%s/out", r.dir.path);
     r.endpoint.receipt_dir = span_str(out);
-    assert_text(ask(&r, BANK_LIST, BANK_RECEIPTS, "*"), BANK_FAILED, "listing");
+    assert_text(ask(&r, BANK_LIST, BANK_RECEIPTS, "*"), BANK_FAILED, "cannot list");
     assert_int_equal(mkdir(out, 0700), 0);
     write_receipt(out, "small", 30);
     write_receipt(out, "large", BANK_READ_MAX_BYTES + 1);
@@ -154,7 +154,7 @@ static void test_receipts(void **state)
     assert_text(q, BANK_OK, "");
     assert_true(q.is_cut);
     bytes_release(&q.content);
-    assert_text(ask(&r, BANK_READ, BANK_RECEIPTS, "none"), BANK_FAILED, "reading");
+    assert_text(ask(&r, BANK_READ, BANK_RECEIPTS, "none"), BANK_FAILED, "cannot read");
     rig_release(&r);
 }
 
@@ -166,8 +166,8 @@ static void test_settings_of_new_files(void **state)
     char path[PATH_SIZE + 16];
     rig_make(&r);
     r.endpoint.sftp.without_mkdir = true;
-    assert_text(ask(&r, BANK_CREATE, BANK_STAGING, "T"), BANK_FAILED, "may not be made");
-    assert_text(ask(&r, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "may not be made");
+    assert_text(ask(&r, BANK_CREATE, BANK_STAGING, "T"), BANK_FAILED, "make_staging is false");
+    assert_text(ask(&r, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "make_staging is false");
     assert_int_equal(access(r.staging, F_OK), -1);
     r.endpoint.sftp.without_mkdir = false;
     r.endpoint.mode = 0666; /* The server's umask would take some of it away. */

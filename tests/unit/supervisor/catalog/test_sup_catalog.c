@@ -35,33 +35,33 @@ static void refuses_what_does_not_fit_together(void **state)
               "origin_name: A, windows: {zone: UTC, calendar: nope}}\n",
          "there is no calendar nope"},
         {BASE "shards:\n" SHARD("231380104", "endpoint: bank, replicas: [n1]"),
-         "1 nodes; 2 to 5 are allowed"},
+         "the number of nodes is 1, but must be 2 to 5"},
         {BASE "shards:\n" SHARD("231380104", "endpoint: bank, replicas: [n1, n2, n9]"),
          "there is no node n9"},
-        {BASE "shards:\n" SHARD("231380104", "endpoint: bank, replicas: [n1, n2, n1]"), "n1 is named twice"},
+        {BASE "shards:\n" SHARD("231380104", "endpoint: bank, replicas: [n1, n2, n1]"), "n1 is listed twice"},
         {BASE "shards:\n" SHARD("231380104", "endpoint: bank, replicas: [n1, n2], preferred: n3"),
-         "preferred: n3 holds no replica"},
+         "preferred: node n3 has no replica"},
         {BASE "shards:\n" SHARD("231380104", "endpoint: bank, balanced: true"),
          "balanced: true is not supported"},
         {BASE "shards:\n" SHARD("231380104", "endpoint: bank, file_name: \"{date}.ach\""),
-         "a name would come twice"},
+         "names would repeat"},
         {BASE "shards:\n" SHARD("231380104", "endpoint: bank")
              SHARD("121042882", "endpoint: bank, odfi: \"23138010\""),
-         "shards 121042882 and 231380104 both send for ODFI 23138010"},
+         "shards 121042882 and 231380104 both use ODFI 23138010"},
         {"endpoints:\n  e: {kind: directory, drop_dir: a, staging_dir: ./a/}\n",
-         "staging_dir must not be drop_dir:"},
+         "staging_dir must not be the drop_dir,"},
         {"endpoints:\n  e: {kind: directory, drop_dir: /x//a, staging_dir: s}\n"
          "  f: {kind: directory, drop_dir: d, staging_dir: /x/./a/}\n",
-         "endpoint f: staging_dir must not be drop_dir of endpoint e"},
+         "endpoint f: staging_dir must not be the drop_dir of endpoint e"},
         {"endpoints:\n  e: {kind: directory, drop_dir: a, staging_dir: s, rate_limit: 1023B/s}\n",
          "rate_limit is below 1024"},
         {ENDPOINT "  other: {kind: directory, drop_dir: ./in, staging_dir: st2}\n" ORIGINATOR
                   "shards:\n" SHARD("231380104", "endpoint: bank, file_name: \"{date}-{modifier}.ach\"")
                       SHARD("121042882", "endpoint: other, file_name: \"{date}-{modifier}.ach\""),
-         "shards 121042882 and 231380104 send files to the same drop_dir in"},
+         "shards 121042882 and 231380104 share the drop_dir in"},
         {BASE "shards:\n" SHARD("231380104", "endpoint: bank, file_name: \"{window}{date}{modifier}\"")
              SHARD("121042882", "endpoint: bank, file_name: \"X{date}{modifier}\""),
-         "the same drop_dir"},
+         "share the drop_dir"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -159,9 +159,9 @@ static void warns_of_what_stays_behind(void **state)
         const char *reason, *keys, *warning;
     } rows[] = {
         {"the same", "endpoint: bank, originators: [acme]", NULL},
-        {"its originator is gone", "endpoint: bank", "takes no more payments of originator acme"},
+        {"its originator is gone", "endpoint: bank", "will no longer accept payments from originator acme"},
         {"a lower limit", "endpoint: bank, originators: [acme], limits: {max_file_cents: 100}",
-         "has a lower limits.max_file_cents"},
+         "gets a lower limits.max_file_cents"},
     };
     struct catalog_rig *r = catalog_rig_new(3);
     struct catalog_plan plan;
@@ -266,7 +266,7 @@ static void refuses_to_move_replicas(void **state)
     assert_int_equal(
         catalog_rig_plan(r, "shards:\n" SHARD("231380104", "endpoint: bank, replicas: [n1, n2, n4]"), &plan),
         SG_REFUSED);
-    assert_non_null(strstr(r->why, "its replicas would change"));
+    assert_non_null(strstr(r->why, "apply cannot change replicas"));
     assert_int_equal(
         catalog_rig_plan(r, "shards:\n" SHARD("231380104", "endpoint: bank, replicas: [n1, n2]"), &plan),
         SG_REFUSED);
@@ -283,7 +283,7 @@ static void refuses_what_this_version_has_not(void **state)
     struct catalog_plan plan;
     (void)state;
     assert_int_equal(catalog_rig_plan(r, "defaults: {unknown_routing_number: park}\n", &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "name that under template"));
+    assert_non_null(strstr(r->why, "Set template"));
     catalog_rig_free(r);
 }
 
@@ -297,7 +297,7 @@ static void takes_a_command_on_its_version_only(void **state)
     assert_int_equal(catalog_rig_plan(r, BASE, &plan), SG_OK);
     uint64_t version = r->model->version;
     assert_int_equal(catalog_rig_apply(r, version - 1, plan.changes, plan.changes_count), SG_CONFLICT);
-    assert_non_null(strstr(r->why, "changed meanwhile"));
+    assert_non_null(strstr(r->why, "changed in the meantime"));
     assert_int_equal(catalog_rig_apply(r, version, plan.changes, plan.changes_count), SG_OK);
     assert_int_equal(r->last.version, r->index);
     assert_int_equal(catalog_rig_apply(r, version, plan.changes, plan.changes_count), SG_CONFLICT);
@@ -313,7 +313,7 @@ static void a_node_keeps_its_identity(void **state)
     struct catalog_change id = catalog_rig_node(r, 3, "n2", "n2", 2);
     assert_int_equal(catalog_rig_apply(r, r->model->version, &same, 1), SG_OK);
     assert_int_equal(catalog_rig_apply(r, r->model->version, &disk, 1), SG_CONFLICT);
-    assert_non_null(strstr(r->why, "another data directory"));
+    assert_non_null(strstr(r->why, "a different data directory"));
     assert_int_equal(catalog_rig_apply(r, r->model->version, &id, 1), SG_CONFLICT);
     catalog_rig_free(r);
 }
@@ -331,7 +331,7 @@ static void survives_strange_commands(void **state)
     struct catalog_change rubbish[] = {catalog_rig_node(r, 4, "n4", "n4", 4),
                                        {CATALOG_SHARD, span_str("231380104"), span_str("\x01\x02rubbish")}};
     assert_int_equal(catalog_rig_apply(r, r->model->version, twice, 2), SG_CONFLICT);
-    assert_non_null(strstr(r->why, "node n4 is named twice"));
+    assert_non_null(strstr(r->why, "node n4 appears twice"));
     assert_int_equal(catalog_rig_apply(r, r->model->version, &other_key, 1), SG_INVALID);
     assert_int_equal(catalog_rig_apply(r, r->model->version, rubbish, 2), SG_INVALID);
     assert_int_equal(catalog_rig_apply_bytes(r, span_str("no command")), SG_UNSUPPORTED);

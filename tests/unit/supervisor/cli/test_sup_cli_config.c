@@ -34,7 +34,7 @@ static void a_file_is_judged_without_a_cluster(void **state)
         const char *yaml, *says;
         enum cli_exit status;
     } rows[] = {
-        {GOOD, "is good: 1 shards, 1 endpoints, 1 originators", CLI_DONE},
+        {GOOD, "is valid: 1 shard, 1 endpoint, 1 originator", CLI_DONE},
         {GOOD "  \"091000019\": {endpoint: bamk, destination_name: B, origin: \"121042882\", origin_name: A, "
               "windows: "
               "{zone: UTC}}\n",
@@ -82,7 +82,7 @@ static void a_dry_run_sorts_by_danger(void **state)
     assert_has(f->errors, "warning: mind the gap");
     assert_has(f->errors,
                "warning: shard 231380104: 420 payments wait there now (debits $0.00, credits $1,250.00)");
-    assert_has(f->errors, "warning: not in the file, and left as it is: endpoint b and more");
+    assert_has(f->errors, "warning: not in the file, so left unchanged: endpoint b and more");
     /* Somebody else asks for it: the same in one list, as ever. */
     assert_int_equal(cli_run(f, (const char *const[]){"apply", "-f", f->path, "--allow", "fire", NULL}),
                      CLI_USAGE);
@@ -114,7 +114,7 @@ static void one_shard_needs_no_file(void **state)
     struct cli_run *f = *state;
     f->json[REQUEST_SHARDS_CREATE] = "{\"applied\":false,\"version\":9,\"changes\":[],\"warnings\":[]}";
     assert_int_equal(cli_run(f, (const char *const[]){"shards", "create", "091000019", NULL}), CLI_USAGE);
-    assert_has(f->errors, "--like ABA is needed");
+    assert_has(f->errors, "missing required option --like ABA");
     assert_int_equal(cli_run(f, (const char *const[]){"shards", "create", "091000019", "--like", "231380104",
                                                       "--endpoint", "bank-b", "--nodes", "n1,n2", NULL}),
                      CLI_DONE);

@@ -21,17 +21,17 @@ static void a_line_tells_all(void **state)
         const char *line;
     } rows[] = {
         {"half, at a steady rate", PROGRESS_PAYMENTS, 500000, 1000000, 50000,
-         "[############            ] 500,000 of 1,000,000 payments, 10,000 a second, 0:50 left"},
+         "[############            ] 500,000 of 1,000,000 payments, 10,000 per second, 0:50 left"},
         {"nothing yet: no rate, so no end", PROGRESS_PAYMENTS, 0, 900, 1000,
-         "[                        ] 0 of 900 payments, 0 a second"},
+         "[                        ] 0 of 900 payments, 0 per second"},
         {"all of it", PROGRESS_PAYMENTS, 900, 900, 3000,
-         "[########################] 900 of 900 payments, 300 a second, 0:00 left"},
+         "[########################] 900 of 900 payments, 300 per second, 0:00 left"},
         {"more than was said: a file that grows", PROGRESS_BYTES, 3000000, 2000000, 1000,
-         "[########################] 2.0 MB of 2.0 MB, 3.0 MB a second, 0:00 left"},
+         "[########################] 2.0 MB of 2.0 MB, 3.0 MB per second, 0:00 left"},
         {"a pipe has no size", PROGRESS_BYTES, 1250000, 0, 500,
-         "[                        ] 1.2 MB, 2.5 MB a second"},
+         "[                        ] 1.2 MB, 2.5 MB per second"},
         {"hours", PROGRESS_BYTES, 1000000, 7201000000, 1000,
-         "[                        ] 1.0 MB of 7201.0 MB, 1.0 MB a second, 120:00 left"},
+         "[                        ] 1.0 MB of 7201.0 MB, 1.0 MB per second, 120:00 left"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

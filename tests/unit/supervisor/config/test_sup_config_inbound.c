@@ -69,28 +69,29 @@ static void says_what_is_wrong(void **state)
         const char *yaml, *part; /* NULL: taken. */
     } rows[] = {
         {full, NULL},
-        {SHARD("[{dir: in}]"), "our own files go there"},
-        {SHARD("[{dir: st}]"), "our own files go there"},
-        {SHARD("[{dir: ./in/, after: delete}]"), "our own files go there"},
-        {SHARD("[{dir: out, after: delete}]") OTHER("[{dir: out/, match: \"*\"}]"), "the other never sees"},
+        {SHARD("[{dir: in}]"), "is used for outgoing files"},
+        {SHARD("[{dir: st}]"), "is used for outgoing files"},
+        {SHARD("[{dir: ./in/, after: delete}]"), "is used for outgoing files"},
+        {SHARD("[{dir: out, after: delete}]") OTHER("[{dir: out/, match: \"*\"}]"),
+         "one would miss the files"},
         {SHARD("[{dir: out, after: delete}]") OTHER("[{dir: out, match: \"B*\"}]"), NULL},
         {SHARD("[{dir: out}]") OTHER("[{dir: out}]"), NULL},
-        {ACKS("[{dir: ./out, after: delete}]"), "the bank's word about our files"},
-        {ACKS("[{dir: out, match: \"A*k\", after: move seen}]"), "the bank's word about our files"},
+        {ACKS("[{dir: ./out, after: delete}]"), "the bank's acknowledgments"},
+        {ACKS("[{dir: out, match: \"A*k\", after: move seen}]"), "the bank's acknowledgments"},
         {ACKS("[{dir: out, match: \"*.ach\", after: delete}]"), NULL},
         {ACKS("[{dir: out}, {dir: more, after: delete}]"), NULL},
-        {SHARD("[{dir: out, after: move out}]"), "another directory than dir"},
+        {SHARD("[{dir: out, after: move out}]"), "a directory other than dir"},
         {SHARD("[{dir: out, match: \"*\"}, {dir: out, match: \"*\"}]"), "the same dir and match"},
         {SHARD("[{dir: out, match: A, decrypt: a}, {dir: ./out, match: B, decrypt: b}]"),
          "two entries with the same dir"},
         {SHARD("[{dir: out, match: A, decrypt: a}, {dir: out, match: B, decrypt: a}, {dir: out}]"), NULL},
-        {SHARD("[{kind: returns}]"), "the key dir is missing"},
+        {SHARD("[{kind: returns}]"), "missing required key dir"},
         {SHARD("[{dir: out, after: burn}]"), "keep, delete or 'move DIRECTORY'"},
-        {SHARD("[{dir: out, every: 10ms}]"), "every: at least 1 s"},
+        {SHARD("[{dir: out, every: 10ms}]"), "every: must be at least 1s"},
         {SHARD("{dir: out}"), "a list of at most 8 directories"},
         {SHARD("[{dir: out, kind: return}]"), "kind: "},
-        {SHARD("[], return_rates: {overall: 101}"), "0.01 to 100 percent"},
-        {SHARD("[], return_rates: {overall: 1.005}"), "0.01 to 100 percent"},
+        {SHARD("[], return_rates: {overall: 101}"), "a percentage from 0.01 to 100"},
+        {SHARD("[], return_rates: {overall: 1.005}"), "a percentage from 0.01 to 100"},
         {SHARD("[], return_rates: {all: 1}"), "all"},
     };
     (void)state;
@@ -122,7 +123,7 @@ static void waits_for_its_level(void **state)
     struct catalog_plan plan;
     (void)state;
     assert_int_equal(catalog_rig_plan(r, full, &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, " is of level 2"));
+    assert_non_null(strstr(r->why, " not available before format version 2"));
     catalog_rig_free(r);
 }
 

@@ -67,14 +67,16 @@ static void chooses_a_cluster(void **state)
         struct bad bad;
         const char *cluster;
     } rows[] = {
-        {{"which of two", two, 1, "name one with --cluster"}, NULL},
-        {{"one that is not there", two, 2, "there is no cluster c"}, "c"},
-        {{"no cluster at all", "current: a\n", 1, "name at least one"}, NULL},
-        {{"no address", "clusters:\n  a: {ca: x}\n", 2, "name at least one node"}, NULL},
+        {{"which of two", two, 1, "Choose one with --cluster"}, NULL},
+        {{"one that is not there", two, 2, "has no cluster named c"}, "c"},
+        {{"no cluster at all", "current: a\n", 1, "list at least one cluster"}, NULL},
+        {{"no address", "clusters:\n  a: {ca: x}\n", 2, "list at least one node"}, NULL},
         {{"a certificate without its key", "clusters:\n  a: {addresses: h, ca: x, cert: y}\n", 2,
-          "belong together"},
+          "set ca, cert and key together"},
          NULL},
-        {{"a token in clear", "clusters:\n  a: {addresses: h, token: x}\n", 2, "belong together"}, NULL},
+        {{"a token in clear", "clusters:\n  a: {addresses: h, token: x}\n", 2,
+          "set ca, cert and key together"},
+         NULL},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_int_equal(load_tool(rows[i].bad.yaml, rows[i].cluster, &c, why, sizeof why), SG_INVALID);
@@ -90,7 +92,7 @@ static void says_that_there_is_no_file(void **state)
     (void)state;
     assert_int_equal(client_config_load("/nonexistent/config.yaml", NULL, &tool, why, sizeof why),
                      SG_NOTFOUND);
-    assert_non_null(strstr(why, "/nonexistent/config.yaml: there is no such file"));
+    assert_non_null(strstr(why, "/nonexistent/config.yaml: the client configuration file does not exist"));
     assert_int_equal(node_config_load("/nonexistent/node.yaml", &c, why, sizeof why), SG_NOTFOUND);
     assert_non_null(strstr(why, "/nonexistent/node.yaml"));
     assert_int_equal(node_config_load("/", &c, why, sizeof why), SG_IO);

@@ -75,8 +75,8 @@ static void test_command(void **state)
         {"echo " KEY_TEXT, ""},
         {"echo " KEY_TEXT "; exit 3", "failed"},
         {"echo J5ER", "printed no key"},
-        {"yes", "did not end in time"},
-        {"exec >&-; kill -ALRM $$", "did not end in time"},
+        {"yes", "timed out"},
+        {"exec >&-; kill -ALRM $$", "timed out"},
         {"exec python3 -c 'import signal; signal.alarm(0) and print(\"" KEY_TEXT "\")'",
          ""}, /* It has an end. */
     };
@@ -96,7 +96,7 @@ static void test_command(void **state)
     (void)snprintf(c.key_command[0], sizeof c.key_command[0], "/nowhere/program");
     char why[512] = "";
     assert_int_equal(key_source_read(&c, "", key, why, sizeof why), SG_INVALID);
-    assert_non_null(strstr(why, "can't be run"));
+    assert_non_null(strstr(why, "cannot be run"));
 }
 
 /* As that of a node within a program does: what the command needs of signals is its own. */

@@ -63,14 +63,14 @@ static void what_is_no_directory_is_refused(void **state)
     static const struct {
         const char *text, *why;
     } rows[] = {
-        {"", "it is empty"},
-        {"\n\n", "it is empty"},
-        {"021000021" FRB "022824000000000" REST "\n0114015", "line 2 is no participant"},
-        {"021000022" FRB "022824000000000" REST "\n", "line 1 is no participant"},
-        {"routing number,name\n", "line 1 is no participant"},
-        {"{\"fedACHParticipants\":{\"response\":{\"code\":200}", "no JSON with a list"},
-        {"{\"fedACHParticipants\":{\"response\":{\"code\":401}}}", "no JSON with a list"},
-        {"[{\"routingNumber\":\"021000021\"}]}]", "something stands behind it"},
+        {"", "the file is empty"},
+        {"\n\n", "the file is empty"},
+        {"021000021" FRB "022824000000000" REST "\n0114015", "line 2 is not a FedACH participant"},
+        {"021000022" FRB "022824000000000" REST "\n", "line 1 is not a FedACH participant"},
+        {"routing number,name\n", "line 1 is not a FedACH participant"},
+        {"{\"fedACHParticipants\":{\"response\":{\"code\":200}", "not a JSON list"},
+        {"{\"fedACHParticipants\":{\"response\":{\"code\":401}}}", "not a JSON list"},
+        {"[{\"routingNumber\":\"021000021\"}]}]", "it has trailing data"},
         {"[{\"routingNumber\":\"021000021\"},{\"routingNumber\":7}]", "participant 2 has no routingNumber"},
     };
     (void)state;

@@ -106,21 +106,22 @@ static void test_bad_requests(void **state)
     (void)state;
     static const struct row rows[] = {
         {"nothing there", GET("/v1/nothing"), 404, "problem:notfound", NULL},
-        {"a slash too many", GET("/v1/nodes/"), 400, "'/' too many", NULL},
+        {"a slash too many", GET("/v1/nodes/"), 400, "Remove the trailing '/'", NULL},
         {"a method that it lacks", "DELETE /v1/nodes" HOST "\r\n", 405, "Allow: GET\r\n", NULL},
         {"a method of nobody", "BREW /v1/nodes" HOST "\r\n", 405, "Allow: GET\r\n", NULL},
         {"a wrong check digit", GET("/v1/transfers/231380105"), 400, "check digit", NULL},
         {"half an escape", GET("/v1/transfers/" A "/a%2"), 400, "hexadecimal", NULL},
         {"a zero byte", GET("/v1/transfers/" A "/a%00b"), 400, "control character", NULL},
-        {"an unknown argument", GET("/v1/nodes?x=1"), 400, "no argument 'x'", NULL},
+        {"an unknown argument", GET("/v1/nodes?x=1"), 400, "unknown argument 'x'", NULL},
         {"a trial that might be none",
          "POST /v1/config?dry_run=True" HOST
          "Content-Type: application/yaml\r\nContent-Length: 10\r\n\r\nshards: {}",
-         400, "dry_run: true or false", NULL},
-        {"a flag without a value", GET("/v1/transfers/" A "?stale"), 400, "stale: true or false", NULL},
+         400, "dry_run: must be true or false", NULL},
+        {"a flag without a value", GET("/v1/transfers/" A "?stale"), 400, "stale: must be true or false",
+         NULL},
         {"a flag in an object", "POST /v1/leaders/" A HOST JSON "Content-Length: 13\r\n\r\n{\"force\":\"1\"}",
-         400, "force: true or false", NULL},
-        {"events that never happen", GET("/v1/events?kind=fil"), 400, "no events fil", NULL},
+         400, "force: must be true or false", NULL},
+        {"events that never happen", GET("/v1/events?kind=fil"), 400, "unknown event kind fil", NULL},
         {"one twice", GET("/v1/transfers/" A "?from=1&from=2"), 400, "twice", NULL},
         {"no type", "POST /v1/transfers" HOST "Content-Length: 2\r\n\r\n{}", 415,
          "Content-Type: application/json", NULL},
@@ -138,10 +139,10 @@ static void test_bad_requests(void **state)
          "POST /v1/windows/" A "/close" HOST JSON "Content-Length: 13\r\n\r\n{\"reason\":{}}", 400, "reason",
          NULL},
         {"a page of another site", "POST /v1/windows/" A "/close" HOST "Origin: http://evil.example\r\n\r\n",
-         403, "another site", NULL},
+         403, "cross-site requests", NULL},
         {"another site's name for this machine",
-         "GET /v1/nodes HTTP/1.1\r\nHost: evil.example\r\nConnection: close\r\n\r\n", 403, "another site",
-         NULL},
+         "GET /v1/nodes HTTP/1.1\r\nHost: evil.example\r\nConnection: close\r\n\r\n", 403,
+         "cross-site requests", NULL},
         {"no token", "GET /v1/nodes" HOST "Authorization: Basic YTpi\r\n\r\n", 401,
          "WWW-Authenticate: Bearer", NULL},
         {"no request", "GET\r\n\r\n", 0, "", NULL},
@@ -228,7 +229,7 @@ static void test_payments(void **state)
         {"a list of one", "", "[" PAYMENT("a1") "]", 200, "\"results\":[{\"id\":\"a1\""},
         {"several", "", "[" PAYMENT("a1") "," PAYMENT("f2") "]", 200, "\"accepted\":1,\"folded\":1"},
         {"a line each, one bad", "", PAYMENT("a1") "\n" PAYMENT("r2") "\n{}\n", 207, "\"rejected\":2"},
-        {"nothing", "", " ", 400, "there is nothing in it"},
+        {"nothing", "", " ", 400, "the input is empty"},
     };
     struct web w = {.answer = answer_payments};
     web_open(&w);
@@ -336,10 +337,10 @@ static void test_in_clear_over_the_network(void **state)
     static const struct row rows[] = {
         {"by its address", "GET /v1/nodes HTTP/1.1\r\nHost: 10.1.0.1:7480\r\nConnection: close\r\n\r\n", 200,
          "", "nodes list"},
-        {"a token that others can read", "GET /v1/nodes" HOST TOKEN_REST "\r\n", 403, "in clear", NULL},
+        {"a token that others can read", "GET /v1/nodes" HOST TOKEN_REST "\r\n", 403, "require TLS", NULL},
         {"a stranger's name that leads here",
-         "GET /v1/nodes HTTP/1.1\r\nHost: evil.example\r\nConnection: close\r\n\r\n", 403, "another site",
-         NULL},
+         "GET /v1/nodes HTTP/1.1\r\nHost: evil.example\r\nConnection: close\r\n\r\n", 403,
+         "cross-site requests", NULL},
     };
     struct web w = {.answer = answer_well, .is_public = true};
     web_open(&w);

@@ -44,7 +44,7 @@ static void test_what_is_written(void **state)
     ui_count(&out, 100);
     ui_count(&out, 12400);
     ui_money(&out, -5);
-    assert_string_equal(text_of(&out), "1,608,601.9810012,4000.05");
+    assert_string_equal(text_of(&out), "$1,608,601.9810012,400-$0.05");
     bytes_release(&out);
 }
 
@@ -132,12 +132,12 @@ static void test_views(void **state)
         {"one by its number", GET("/ui/shards?find=" ABA), ">1 found", 200},
         {"markup that is looked for", GET("/ui/shards?find=%22%3E%3Cimg%3E"),
          "value=\"&quot;&gt;&lt;img&gt;\"", 200},
-        {"no page", GET("/ui/shards?page=x"), "a number up to", 400},
+        {"no page", GET("/ui/shards?page=x"), "a number of at most", 400},
         {"one routing number", GET("/ui/shards/" ABA), "shardgate leader transfer " ABA " --to n3", 200},
         {"none", GET("/ui/shards/123456789"), "routing number", 400},
         {"files", GET("/ui/files"), "Files of", 200},
         {"those of one", GET("/ui/files/" ABA), "Older files", 200},
-        {"a file's way", GET("/ui/files/" ABA "/17"), "On hold: a person must decide", 200},
+        {"a file's way", GET("/ui/files/" ABA "/17"), "On hold for an operator&#39;s decision", 200},
         {"what to ask the bank", GET("/ui/holds"), "Have you received a file named", 200},
         {"what came back", GET("/ui/returns"), CODE("shardgate transfers list 021000018"), 200},
         {"the bank's files", GET("/ui/returns"), "shardgate inbound show", 200},
@@ -145,7 +145,7 @@ static void test_views(void **state)
         {"and of one file", GET("/ui/files/" ABA "/17"), "Answered by the bank", 200},
         {"events", GET("/ui/events"), "file.hold", 200},
         {"nodes", GET("/ui/nodes"), "12 ms</strong> behind", 200},
-        {"an argument that it has not", GET("/ui/nodes?x=1"), "there is no argument", 400},
+        {"an argument that it has not", GET("/ui/nodes?x=1"), "unknown argument", 400},
         {"its style", GET("/ui/page.css"), "text/css", 200},
         {"its script", GET("/ui/page.js"), "text/javascript", 200},
         {"a form", GET("/ui/login"), "type=\"password\"", 200},
@@ -180,9 +180,9 @@ static void test_a_token_typed_once(void **state)
 
     web_open(&w);
     expect(&w, "nobody", GET("/ui/"), 303, "Location: /ui/login");
-    expect(&w, "no token", POST("/ui/login", "", "7") "token=x", 401, "This is no token");
+    expect(&w, "no token", POST("/ui/login", "", "7") "token=x", 401, "This is not a valid token");
     expect(&w, "from another site", POST("/ui/login", "Origin: http://evil.example\r\n", "87") "token=" TOKEN,
-           403, "another site");
+           403, "cross-site requests");
     struct bytes answer =
         web_say(&w, span_str(POST("/ui/login", "Origin: http://localhost\r\n", "87") "token=" TOKEN));
     assert_int_equal(web_status(span_bytes(&answer)), 303);
@@ -192,7 +192,7 @@ static void test_a_token_typed_once(void **state)
     (void)snprintf(with_cookie, sizeof with_cookie,
                    "GET /ui/ HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nCookie: a=b; %s\r\n\r\n",
                    cookie);
-    expect(&w, "who has signed in", with_cookie, 200, "You are user/alice");
+    expect(&w, "who has signed in", with_cookie, 200, "Signed in as user/alice");
     (void)snprintf(with_cookie, sizeof with_cookie,
                    "GET /v1/nodes HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nCookie: %s\r\n\r\n",
                    cookie);
@@ -217,7 +217,7 @@ static void test_a_token_that_others_could_hear(void **state)
     struct ui_node node = {.shards_count = 3, .wants_login = true};
     struct web w = {.answer = ui_node_answer, .impl = &node, .is_public = true};
     web_open(&w);
-    expect(&w, "in clear", POST("/ui/login", "", "87") "token=" TOKEN, 403, "not taken in clear");
+    expect(&w, "in clear", POST("/ui/login", "", "87") "token=" TOKEN, 403, "require TLS");
     web_close(&w);
 }
 

@@ -75,7 +75,7 @@ static void a_file_that_is_too_old_is_not_told_to_come_again(void **state)
         s.all.results[0] =
             (struct result){.verdict = REJECTED, .code = rows[i].code, .reason = span_str("any words")};
         assert_false(ach_submission_goes_on(&s, &in, &a));
-        assert_int_equal(strstr(arena_cstr(&a, s.all.results[0].reason), "another modifier") != NULL,
+        assert_int_equal(strstr(arena_cstr(&a, s.all.results[0].reason), "a new modifier") != NULL,
                          rows[i].is_told);
         assert_int_equal(s.all.results[1].code == REJECT_TOO_OLD, !rows[i].is_told);
         assert_string_equal(ach_submission_outcome(&s), "refused");

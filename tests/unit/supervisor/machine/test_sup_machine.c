@@ -42,7 +42,7 @@ static void a_flush_takes_its_time(void **state)
     assert_int_not_equal(stat(path, &st), 0); /* It leaves nothing. */
     (void)snprintf(path, sizeof path, "%.*s/none", TEST_DIR_SIZE, dir.path);
     assert_int_equal(disk_measure(path, 0, 1, &pace, why, sizeof why), SG_IO);
-    assert_non_null(strstr(why, "/none: a file can't be made: No such file or directory"));
+    assert_non_null(strstr(why, "/none: cannot create a file: No such file or directory"));
     test_dir_remove(&dir);
 }
 
@@ -55,9 +55,9 @@ static void directories_are_judged(void **state)
         const char *says;
     } rows[] = {
         {"as a node makes it", "own", 0700, FINDING_OK, "/own"},
-        {"all may read it", "open", 0755, FINDING_WARN, "'chmod 700' it"},
-        {"all may write", "worse", 0777, FINDING_FAIL, "does not start"},
-        {"a first start", "not/yet", 0, FINDING_OK, "can be made"},
+        {"all may read it", "open", 0755, FINDING_WARN, "'chmod 700' on it"},
+        {"all may write", "worse", 0777, FINDING_FAIL, "will not start"},
+        {"a first start", "not/yet", 0, FINDING_OK, "can be created"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

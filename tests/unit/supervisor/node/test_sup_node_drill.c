@@ -39,7 +39,7 @@ static void the_others_take_over(void **state)
         size_t before = node_world_leader(w, ABA_A, 1);
         node_check_ok(node_check_submit(w, 0, "a", ABA_A));
         node_check_ok(drill(w, kinds[i]));
-        node_check_refused(drill(w, kinds[i]), SG_REFUSED, "is under way");
+        node_check_refused(drill(w, kinds[i]), SG_REFUSED, "is already running");
         node_world_advance(w, 3ull * ELECTION_TIMEOUT_MS);
         size_t after = 3;
         for (size_t n = 0; n < 3; n++) {
@@ -68,7 +68,7 @@ static void only_test_shards_are_interrupted(void **state)
 {
     (void)state;
     struct node_world *w = node_check_serving(1);
-    node_check_refused(drill(w, "leader-kill"), SG_REFUSED, "is no test shard");
+    node_check_refused(drill(w, "leader-kill"), SG_REFUSED, "is not a test shard");
     node_world_free(w);
 }
 

@@ -227,11 +227,11 @@ static void what_would_harm_is_refused(void **state)
         enum sg_err err;
         const char *part;
     } rows[] = {
-        {"three stay", 3, OPERATION_LEAVE, "n3", SG_REFUSED, "would stand no failure"},
+        {"three stay", 3, OPERATION_LEAVE, "n3", SG_REFUSED, "cannot tolerate a failure"},
         {"a shard keeps its replicas", 4, OPERATION_LEAVE, "n4", SG_OK, ""},
         {"who is not there", 4, OPERATION_LEAVE, "n9", SG_NOTFOUND, "there is no node n9"},
         {"a name that is taken", 4, OPERATION_JOIN, "n3", SG_REFUSED, "already"},
-        {"no name", 4, OPERATION_JOIN, "-n", SG_INVALID, "begins with a letter"},
+        {"no name", 4, OPERATION_JOIN, "-n", SG_INVALID, "start with a letter"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct catalog_rig *r = begin(rows[i].nodes);
@@ -348,14 +348,14 @@ static void who_is_on_his_way_out_is_not_added(void **state)
     assert_int_equal(plan(r, OPERATION_LEAVE, "n4", &p, &name), SG_OK);
     applied(r, &p);
     assert_int_equal(plan(r, OPERATION_JOIN, "n4", &p, &name), SG_REFUSED);
-    assert_non_null(strstr(r->why, "on its way out"));
+    assert_non_null(strstr(r->why, "is being removed"));
     assert_int_equal(plan(r, OPERATION_JOIN, "n5", &p, &name), SG_OK);
     applied(r, &p);
     name = open_one(r, OPERATION_JOIN)->name;
     assert_int_equal(catalog_plan_cancel(r->model, name, &r->arena, &p, r->why, sizeof r->why), SG_OK);
     applied(r, &p);
     assert_int_equal(plan(r, OPERATION_JOIN, "n5", &p, &name), SG_REFUSED);
-    assert_non_null(strstr(r->why, "on its way out"));
+    assert_non_null(strstr(r->why, "is being removed"));
     finish(r, OPERATION_JOIN);
     assert_int_equal(plan(r, OPERATION_JOIN, "n5", &p, &name), SG_OK);
     catalog_rig_free(r);
@@ -421,7 +421,7 @@ static void a_shard_begins_with_a_majority(void **state)
             "windows: {zone: UTC}, endpoint: bank, replicas: [%s]}\n",
             rows[i].nodes);
         assert_int_equal(catalog_rig_plan(r, yaml, &p), rows[i].err);
-        assert_true(rows[i].err == SG_OK || strstr(r->why, "there is no majority") != NULL);
+        assert_true(rows[i].err == SG_OK || strstr(r->why, "would have no quorum") != NULL);
     }
     catalog_rig_free(r);
 }
@@ -445,7 +445,7 @@ static void an_address_changes(void **state)
     assert_int_equal(catalog_plan_address(r->model, span_str("n1"), span_str("tcp://h:1"),
                                           span_str("tcp://h:3"), &r->arena, &p, r->why, sizeof r->why),
                      SG_INVALID);
-    assert_non_null(strstr(r->why, "is the address of node n2"));
+    assert_non_null(strstr(r->why, "is already the address of node n2"));
     assert_int_equal(catalog_plan_address(r->model, span_str("n1"), span_str("h:1"), span_str("tcp://h:3"),
                                           &r->arena, &p, r->why, sizeof r->why),
                      SG_INVALID);
@@ -540,7 +540,7 @@ static void no_move_brings_two_into_a_zone(void **state)
     w.to = catalog_choose(r->model, &search)->name;
     assert_int_equal(catalog_plan_operation(r->model, &w, &r->arena, &p, &name, r->why, sizeof r->why),
                      SG_REFUSED);
-    assert_non_null(strstr(r->why, "leave it on n5"));
+    assert_non_null(strstr(r->why, "Leave the replica on n5"));
     /* From a zone with another node. */
     w.from = is_on(s, "n1") ? span_str("n1") : span_str("n2");
     w.to = is_on(s, "n3") ? span_str("n4") : span_str("n3");
