@@ -11,6 +11,7 @@
  *   KV_META  'n' name           ->  value
  *   KV_META  'c' name           ->  a copy of it
  *   KV_META  'f' ...            see kept.c
+ *   KV_META  't' group(8)       see leaders.c
  */
 #include "storage/log.h"
 

@@ -128,7 +128,7 @@ void help_overview(struct bytes *out)
         bytes_printf(out, "  shardgate %s\n", verb_named(first_steps[i])->example);
     }
     bytes_printf(out, "\n'shardgate help files' lists the commands that begin with 'files'.\n'shardgate help "
-                      "files show' explains one command. 'shardgate help --all' lists all.\n");
+                      "files show' explains one. 'shardgate help --all' lists all.\n");
 }
 
 static void put_verb_line(const struct verb_spec *v, const char *name, struct bytes *out)

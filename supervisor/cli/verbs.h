@@ -106,6 +106,7 @@ enum cli_exit run_proposal_show(struct cli *c);
 enum cli_exit run_proposals_list(struct cli *c);
 enum cli_exit run_events(struct cli *c); /* verbs_log.c */
 enum cli_exit run_leader_history(struct cli *c);
+enum cli_exit run_shard_show(struct cli *c);
 enum cli_exit run_drill_history(struct cli *c);
 /* When this test shard had its last drill whose name begins so, as its events have it; "": never. */
 enum cli_exit cli_last_drill(struct cli *c, struct aba shard, const char *what, char time[TIME_TEXT_SIZE]);

@@ -409,8 +409,8 @@ static enum sg_err inbound_check(const struct settings *settings, char *why, siz
         const struct inbound_settings *d = &s->inbound[i];
         if (span_eq(d->dir, e->drop_dir) || span_eq(d->dir, e->staging_dir)) {
             return text_fail(why, why_size,
-                             "inbound: dir: this directory is used for outbound files. Use the directory "
-                             "where the bank puts files for you");
+                             "inbound: dir: this directory is used for outgoing files. Use the directory "
+                             "where the bank puts its files for you");
         }
         if (span_eq(d->dir, d->move_to)) {
             return text_fail(why, why_size,

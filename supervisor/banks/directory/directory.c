@@ -87,7 +87,9 @@ static bool make_staging(struct visit *v)
     }
     v->made_staging = dir >= 0 && mkdirat(dir, name, 0700) == 0;
     if (!v->made_staging && errno != EEXIST) {
-        directory_answer_errno(r, BANK_FAILED, errno, "cannot create staging_dir", v->staging_path);
+        directory_answer_errno(r, BANK_FAILED, errno,
+                               r->is_audit_copy ? "cannot create the directory" : "cannot create staging_dir",
+                               v->staging_path);
     }
     if (dir >= 0) {
         int err = errno;
@@ -108,7 +110,9 @@ static bool open_staging(struct visit *v)
         v->staging = open_dir(v->staging_path);
     }
     if (v->staging < 0) {
-        directory_answer_errno(r, BANK_FAILED, errno, "cannot open staging_dir", v->staging_path);
+        directory_answer_errno(r, BANK_FAILED, errno,
+                               r->is_audit_copy ? "cannot open the directory" : "cannot open staging_dir",
+                               v->staging_path);
         return false;
     }
     return true;
@@ -190,7 +194,9 @@ static bool visit_begin(struct visit *v)
     }
     v->drop = open_dir(v->drop_path);
     if (v->drop < 0) {
-        directory_answer_errno(r, BANK_FAILED, errno, "cannot open drop_dir", v->drop_path);
+        directory_answer_errno(r, BANK_FAILED, errno,
+                               r->is_audit_copy ? "cannot open the directory" : "cannot open drop_dir",
+                               v->drop_path);
         return false;
     }
     return open_staging(v) && are_apart(v) && on_one_device(v);
@@ -224,7 +230,7 @@ static void do_create(struct visit *v)
         return;
     }
     if (flush_dir(v, dir_of(v, r->place)) != 0) {
-        directory_answer_errno(r, BANK_DOUBT, errno, "flushing", path_of(v, r->place));
+        directory_answer_errno(r, BANK_DOUBT, errno, "cannot fsync", path_of(v, r->place));
     }
 }
 
@@ -239,7 +245,7 @@ static void do_write(struct visit *v)
     }
     if (!pace_is_late(r) && directory_file_create(r, v->drop, v->drop_path, drop.st_gid) &&
         flush_dir(v, v->drop) != 0) {
-        directory_answer_errno(r, BANK_DOUBT, errno, "flushing", v->drop_path);
+        directory_answer_errno(r, BANK_DOUBT, errno, "cannot fsync", v->drop_path);
     }
 }
 
@@ -309,9 +315,9 @@ static void do_sync(struct visit *v)
 {
     struct bank_request *r = v->request;
     if (flush_dir(v, v->staging) != 0) {
-        directory_answer_errno(r, BANK_DOUBT, errno, "flushing", v->staging_path);
+        directory_answer_errno(r, BANK_DOUBT, errno, "cannot fsync", v->staging_path);
     } else if (flush_dir(v, v->drop) != 0) {
-        directory_answer_errno(r, BANK_DOUBT, errno, "flushing", v->drop_path);
+        directory_answer_errno(r, BANK_DOUBT, errno, "cannot fsync", v->drop_path);
     } else {
         r->answer = BANK_OK;
     }

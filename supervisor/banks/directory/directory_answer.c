@@ -11,7 +11,7 @@ void directory_answer(struct bank_request *r, enum bank_answer answer, const cha
     (void)snprintf(r->text, sizeof r->text, "%s", text);
 }
 
-static const char *advice(int err)
+static const char *advice(int err, bool is_audit_copy)
 {
     switch (err) {
     case ENOSPC:
@@ -24,9 +24,11 @@ static const char *advice(int err)
         return "Mount it read-write";
     case ENOENT:
     case ENOTDIR:
-        return "Create or mount it, or correct the endpoint";
+        return is_audit_copy ? "Create or mount it, or correct audit_dir in the node file"
+                             : "Create or mount it, or correct the endpoint";
     case EXDEV:
-        return "Put staging_dir and drop_dir on the same file system";
+        return is_audit_copy ? "Put all of audit_dir on one file system"
+                             : "Put staging_dir and drop_dir on the same file system";
     case EIO:
     case ESTALE:
     case ETIMEDOUT:
@@ -42,7 +44,7 @@ void directory_answer_errno(struct bank_request *r, enum bank_answer answer, int
     const char *why = strerrordesc_np(err);
     r->answer = answer;
     (void)snprintf(r->text, sizeof r->text, "%s %.100s: %s. %s", what, where,
-                   why != NULL ? why : "unknown error", advice(err));
+                   why != NULL ? why : "unknown error", advice(err, r->is_audit_copy));
 }
 
 /* The system refused before anything happened, except where the device or the

@@ -67,7 +67,7 @@ void directory_list(struct bank_request *r, int in, const char *path)
     }
     if (err != 0) {
         bank_list_drop(r);
-        directory_answer_errno(r, BANK_FAILED, err, "listing", path);
+        directory_answer_errno(r, BANK_FAILED, err, "cannot list", path);
         return;
     }
     bank_list_end(r);

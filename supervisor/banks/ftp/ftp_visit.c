@@ -136,7 +136,7 @@ static void look_closer(struct ftp_visit *w, enum bank_place place, const char *
         ftp_visit_say(w, BANK_FAILED, &replies[0],
                       place == BANK_DROP ? "cannot open drop_dir" : "cannot open staging_dir", dir);
     } else if (!ftp_is_done(&replies[1]) || !ftp_line_stands(w->line)) {
-        ftp_visit_say(w, BANK_FAILED, &replies[1], "listing", dir);
+        ftp_visit_say(w, BANK_FAILED, &replies[1], "cannot list", dir);
     } else if (s.is_found) {
         ftp_visit_answer(w->request, BANK_DOUBT,
                          "the server lists the file but does not report its size. The node will check again");

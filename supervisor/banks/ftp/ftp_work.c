@@ -164,7 +164,7 @@ static void do_list(struct ftp_visit *w)
     ftp_names_end(&x.names);
     if (!ftp_is_done(&replies[0]) || !ftp_is_done(&replies[1]) || !ftp_visit_is_connected(w)) {
         bank_list_drop(r);
-        ftp_visit_say(w, BANK_FAILED, &replies[ftp_is_done(&replies[0]) ? 1 : 0], "listing", dir);
+        ftp_visit_say(w, BANK_FAILED, &replies[ftp_is_done(&replies[0]) ? 1 : 0], "cannot list", dir);
         return;
     }
     bank_list_end(r);

@@ -224,7 +224,7 @@ void sftp_visit_create(struct sftp_visit *w)
         const char *dir = sftp_visit_dir(w, r->place);
         status = m.has_dir ? sftp_visit_judge_flush(w, e.dir_flushed) : sftp_visit_flush_dir(w, dir);
         if (status != SFTP_OK) {
-            sftp_visit_say(w, BANK_DOUBT, status, "flushing", dir);
+            sftp_visit_say(w, BANK_DOUBT, status, "cannot fsync", dir);
             return;
         }
     }

@@ -93,7 +93,7 @@ static void do_sync(struct sftp_visit *w)
     for (size_t i = 0; i < 2; i++) {
         enum sftp_status status = w->s->is_broken ? SFTP_BROKEN : sftp_visit_judge_flush(w, statuses[i]);
         if (status != SFTP_OK) {
-            sftp_visit_say(w, BANK_DOUBT, status, "flushing", dirs[i]);
+            sftp_visit_say(w, BANK_DOUBT, status, "cannot fsync", dirs[i]);
             return;
         }
     }
@@ -145,7 +145,7 @@ static void do_list(struct sftp_visit *w)
     }
     if (status != SFTP_OK && status != SFTP_EOF) {
         bank_list_drop(r);
-        sftp_visit_say(w, BANK_FAILED, status, "listing", sftp_visit_dir(w, r->place));
+        sftp_visit_say(w, BANK_FAILED, status, "cannot list", sftp_visit_dir(w, r->place));
         return;
     }
     bank_list_end(r);
