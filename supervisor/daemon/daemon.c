@@ -56,6 +56,7 @@ struct daemon {
     size_t lanes_count;
     struct bank_agent *banks; /* On the loop of lane 0, which runs longest. */
     struct posts *posts;      /* To programs of others, on a loop of its own. */
+    const struct tracer *tracer;
     struct peers *peers;
     struct server *server;
     struct http *http; /* NULL: the key http is absent. */
@@ -375,6 +376,8 @@ static bool node_make(struct daemon *d)
     if (err != SG_OK && err != SG_NOTFOUND) {
         return failed(d, "key-encryption key", why);
     }
+    d->tracer = tracing_begin(&(struct tracing_options){c->traces.url, c->traces.ca, c->cluster, c->node},
+                              posts_loop(d->posts));
     struct node_options options = {
         .cluster = c->cluster,
         .name = c->node,
@@ -392,8 +395,7 @@ static bool node_make(struct daemon *d)
         .machine_impl = c,
         .participant = on_participant,
         .sign = on_sign,
-        .tracer = tracing_begin(&(struct tracing_options){c->traces.url, c->traces.ca, c->cluster, c->node},
-                                posts_loop(d->posts)),
+        .tracer = d->tracer,
         .tolerates_places = allowed_tolerates(&d->allowed),
         .is_legacy = c->is_legacy,
         .spool_dir = d->spool_dir,
@@ -450,6 +452,7 @@ static bool http_port_make(struct daemon *d, size_t connections)
                                          .connections_max = connections,
                                          .gateway = c->gateway.is_on ? &c->gateway : NULL,
                                          .metrics_shards = c->metrics_shards,
+                                         .tracer = d->tracer,
                                          .home = uvloop_seam(d->lanes[0].loop),
                                          .shares = server_shares(d->server),
                                          .request = on_http,
