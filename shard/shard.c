@@ -123,7 +123,7 @@ static void machine_helps(void *impl, uint64_t node)
         return;
     }
     (void)snprintf(text, sizeof text,
-                   "the replica on %s had diverged, and is being rebuilt from the leader. Check that node's "
+                   "the replica on %s had bad data and is being rebuilt from the leader. Check that node's "
                    "disk and log",
                    s->options.name_of(s->options.impl, node));
     duty_alert(&s->duties.env, 0, text);

@@ -185,7 +185,6 @@ MUST_USE enum sg_err state_owed(struct rows *r, struct arena *a, struct owed **o
 #define OWED_TEXT_SIZE 256
 /* Write what is late, with its dollars and its deadline in the zone (NULL means UTC). Return out. */
 char *owed_sentence(const struct owed *o, const struct zone *zone, int64_t now_ms, char out[OWED_TEXT_SIZE]);
-#define owed_text(o, out) owed_sentence(o, NULL, (o)->by_ms, out)
 /* Write the text that follows owed_sentence() in status: the command to run, if that has none. Return out. */
 char *owed_advice(const struct owed *o, char out[OWED_TEXT_SIZE]);
 /* The reasons of a file that was sealed on hold with its window: by the shard's policy, by a person.
@@ -288,7 +287,6 @@ struct attention {
 MUST_USE enum sg_err state_attention_list(struct rows *r, const struct file_row *files, size_t files_count,
                                           const struct zone *zone, int64_t now_ms, struct arena *a,
                                           struct attention **out, size_t *count);
-#define state_attention(r, f, n, ...) state_attention_list(r, f, n, NULL, __VA_ARGS__)
 /* Sequence numbers of a file's members, in order. */
 MUST_USE enum sg_err state_file_members(struct rows *r, uint64_t file, struct arena *a, uint64_t **out,
                                         size_t *count);

@@ -103,7 +103,7 @@ def is_level(c):
             return False
         for node in c.nodes:  # `shards list` tells what the leader knows, and a node of itself what it lacks.
             status = c.ask("status", to=[node])
-            if status["health"] == "unavailable" or any("wrong rows" in row["text"] for row in status["attention"]):
+            if status["health"] == "unavailable" or any("had bad data" in row["text"] for row in status["attention"]):
                 return False
     except Failure:
         return False

@@ -109,7 +109,7 @@ def test_later_parts_are_not_sent_to_a_shard_that_did_not_answer():
         path = saved(c.dir, "many.jsonl", payment_lines(45000))
         done = c.cli("transfers", "submit", path, "-o", "jsonl", "--timeout", "2s")
         reasons = [json.loads(line)["reason"] for line in done.stdout.splitlines()]
-        same(set(reasons[5000:]), {"not sent, because the shard did not answer an earlier part"}, "reasons after the first request")
+        same(set(reasons[5000:]), {"not sent, because the shard did not respond to an earlier part of the submission"}, "reasons after the first request")
         same(len(reasons), 45000, "results")
 
 
@@ -125,7 +125,7 @@ def test_a_file_stops_at_a_part_that_is_not_answered():
             for node in c.others(leader):
                 node.kill()
             reasons = [json.loads(line).get("reason") for line in process.stdout]
-        same((len(reasons), reasons[-1]), (100000, "not sent, because the shard did not answer an earlier part"), "results")
+        same((len(reasons), reasons[-1]), (100000, "not sent, because the shard did not respond to an earlier part of the submission"), "results")
 
 
 def test_a_reader_that_stops_does_not_stop_the_submission():
@@ -152,13 +152,13 @@ def test_oversized_json_is_refused():
         plan = saved(d, "plan.json", ["[", *repeated("{},", 20 * MILLION), "{}]"])
         node = saved(d, "n1.yaml", [f"cluster: test\nnode: n1\ndata_dir: {d}/n1\npeer: ipc://{d}/p1\nclient: ipc://{d}/c1\nnodes:\n",
                                     *(f"  n{i}: {{peer: 'ipc://{d}/p{i}', client: 'ipc://{d}/c{i}'}}\n" for i in (1, 2))])
-        refuses(capped("recover", "apply", plan, os.devnull, "--config", node), "this is no plan")
+        refuses(capped("recover", "apply", plan, os.devnull, "--config", node), "the file is not a plan")
         with open(os.path.join(d, "huge.ach"), "wb") as f:
             f.truncate((2 << 30) + 1)
-        refuses(capped(*submit, f.name, cpu_s=1), "more than 2 GiB")
-        refuses(capped("ach", "check", "/dev/zero", cpu_s=1), "no NACHA file")
+        refuses(capped(*submit, f.name, cpu_s=1), "larger than 2 GiB")
+        refuses(capped("ach", "check", "/dev/zero", cpu_s=1), "too large for a NACHA file")
         with open("/dev/zero", "rb") as f:
-            refuses(capped(*submit, stdin=f, env={"TMPDIR": "/nowhere"}), "set TMPDIR")
+            refuses(capped(*submit, stdin=f, env={"TMPDIR": "/nowhere"}), "Set TMPDIR")
 
 
 def test_json_that_ends_with_ctrl_z_loses_nothing():
@@ -187,7 +187,7 @@ def test_configuration_limits():
 
         judge(originators(5001), status=0)
         judge(originators(20000), status=0, cpu_s=30)
-        refuses(judge(originators(20001), cpu_s=30), "20000 are allowed")
+        refuses(judge(originators(20001), cpu_s=30), "the limit is 20000")
         refuses(judge(["a: " + "[" * 17 + "]" * 17]), "16")
         refuses(judge(["a: [", *repeated("1,", 401000), "]"]), "400000")
         refuses(judge(repeated("# comment\n", 400000)), "3670016 bytes")

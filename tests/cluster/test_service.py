@@ -94,7 +94,7 @@ def test_no_secret_is_told():
         refused = transfer(A, account="7654321_")
         told += str(c.submit([refused]))
         c.run("windows", "close", A)
-        until("the server lets nobody in", lambda: "refused user" in c.cli("endpoints", "probe", f"bank-{A}").stdout)
+        until("the server lets nobody in", lambda: "rejected the login of user" in c.cli("endpoints", "probe", f"bank-{A}").stdout)
         told += c.run("endpoints", "show", f"bank-{A}", "-o", "json").stdout
         told += c.run("status", "-o", "json").stdout
         told += c.apply(sshd.settings({A: right})).stdout

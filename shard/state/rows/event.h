@@ -50,6 +50,5 @@ void event_show(const struct event_row *e, const struct zone *zone, struct bytes
 
 /* Append the sentence that format version 1 stores for the event. */
 void event_stored_sentence(const struct event_row *e, struct bytes *out);
-#define event_sentence(e, out) event_show(e, NULL, out)
 
 #endif

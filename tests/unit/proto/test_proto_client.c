@@ -164,11 +164,11 @@ static void test_request_refused(void **state)
         void (*change)(struct request *r);
         const char *fault; /* In the sentence. */
     } rows[] = {
-        {"no kind", no_kind, "kind that this node does not know"},
-        {"a kind of a later version", foreign_kind, "kind that this node does not know"},
+        {"no kind", no_kind, "does not support this kind of request"},
+        {"a kind of a later version", foreign_kind, "does not support this kind of request"},
         {"a routing number of ten digits", ten_digits, "more than nine digits"},
-        {"a sec of a later version", foreign_sec, "a transfer of the request has"},
-        {"a day that cannot be expressed", impossible_day, "a transfer of the request has"},
+        {"a sec of a later version", foreign_sec, "a payment in the request has"},
+        {"a day that cannot be expressed", impossible_day, "a payment in the request has"},
         {"an argument without a name", nameless_arg, "an argument of the request"},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
@@ -219,7 +219,7 @@ static void test_request_limits(void **state)
     bytes_clear(&encoded);
     request_encode(&r, &encoded);
     assert_int_equal(decode_request(&encoded, &why), SG_TOOBIG);
-    assert_non_null(strstr(why, "too many transfers"));
+    assert_non_null(strstr(why, "too many payments"));
 
     memset(bytes_extend(&encoded, REQUEST_SIZE_MAX_BYTES), 0, REQUEST_SIZE_MAX_BYTES);
     assert_int_equal(decode_request(&encoded, &why), SG_TOOBIG);
@@ -285,7 +285,7 @@ static void test_request_versions(void **state)
     assert_non_null(strstr(why, "field"));
     bytes_set(&encoded, span_str("\xff\xff"));
     assert_int_equal(decode_request(&encoded, &why), SG_INVALID);
-    assert_non_null(strstr(why, "not readable"));
+    assert_non_null(strstr(why, "is malformed"));
     bytes_release(&encoded);
 }
 

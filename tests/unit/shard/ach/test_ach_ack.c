@@ -92,11 +92,9 @@ static void a_line_for_each_file(void **state)
                 "11/21/2026,231380104,B,DUPLICATE,sent before\n"
                 "20261121,231380104,C,IN PROCESS SINCE 10:00,\n"
                 "261121,231380104,D,RECEIVED,",
-                "1  it does not say which file is meant: TEXT\n"
-                "2 231380104 2026-11-21 A acknowledged\n"
-                "3 231380104 2026-11-21 B rejected: sent before\n"
-                "4 231380104 2026-11-21 C pended\n"
-                "5 231380104 2026-11-21 D pended\n");
+                "1  the acknowledgment does not identify a file: TEXT\n2 231380104 2026-11-21 A "
+                "acknowledged\n3 231380104 2026-11-21 B rejected: sent before\n4 231380104 2026-11-21 C "
+                "pended\n5 231380104 2026-11-21 D pended\n");
 }
 
 /* The answer to one file must never be taken for that to another one. */
@@ -105,18 +103,19 @@ static void nothing_is_guessed(void **state)
     (void)state;
     struct ack_form form = form_of(by_name_lines, 3);
     assert_said(&form, "File Status: ACCEPTED\nFile Name: A\nFile Name: B\nFile Status: REJECTED\n",
-                "2 A it does not say what became of the file\n3 B rejected\n");
-    assert_said(&form, "File Name: A\nFile Name:\nFile Status: REJECTED\n",
-                "1 A it does not say what became of the file\n2  it does not say which file is meant\n");
+                "2 A the acknowledgment has no file status\n3 B rejected\n");
+    assert_said(
+        &form, "File Name: A\nFile Name:\nFile Status: REJECTED\n",
+        "1 A the acknowledgment has no file status\n2  the acknowledgment does not identify a file\n");
     assert_said(&form, "File Name: A\nFile Status: ACCEPTED\nFile Status: REJECTED\n",
-                "1 A it says two things of one file\n");
+                "1 A the acknowledgment has conflicting values for one file\n");
     assert_said(&form, "File Name: A\nFile Status: LOST\n",
-                "1 A its word for what became of the file is not one of ack_forms: LOST\n");
+                "1 A the acknowledgment has a file status that is not listed in ack_forms: LOST\n");
     struct span any[] = {S("*")};
     form.words[FILE_ANSWER_REJECTED] = any;
     form.words_count[FILE_ANSWER_REJECTED] = 1;
     assert_said(&form, "File Name: A\nFile Status: ACCEPTED\n",
-                "1 A its word for what became of the file is not one of ack_forms: ACCEPTED\n");
+                "1 A the acknowledgment has a file status that is not listed in ack_forms: ACCEPTED\n");
 }
 
 static void assert_form(struct span *lines, size_t count, const char *expected)
@@ -134,17 +133,20 @@ static void forms_are_checked(void **state)
     assert_form(by_name_lines, 3, "");
     assert_form(by_header_lines, 1, "");
     assert_form(TEXTS(S("{name} {answer} *")), "");
-    assert_form(TEXTS(S("{name}"), S("{batch} {answer}")), "ack_forms: {batch} stands in the first line");
-    assert_form(TEXTS(S("{name}{answer}")), "ack_forms: between two placeholders stands some text");
-    assert_form(TEXTS(S("{name} {name} {answer}")), "ack_forms: a placeholder stands in a line once");
-    assert_form(TEXTS(S("{name} {status}")),
-                "ack_forms: {name}, {origin}, {date}, {modifier}, {batch}, {answer} and {reason} are known");
-    assert_form(TEXTS(S("{name}")), "ack_forms: lines: {answer} must say what became of the file");
-    assert_form(TEXTS(S("{date} {modifier} {answer}")),
-                "ack_forms: lines: {name}, or {origin}, {date} and {modifier}, must say which file is meant");
+    assert_form(TEXTS(S("{name}"), S("{batch} {answer}")), "ack_forms: {batch} must be in the first line");
+    assert_form(TEXTS(S("{name}{answer}")), "ack_forms: two placeholders must be separated by text");
+    assert_form(TEXTS(S("{name} {name} {answer}")),
+                "ack_forms: a placeholder can appear only once in a line");
+    assert_form(TEXTS(S("{name} {status}")), "ack_forms: unknown placeholder. Use {name}, {origin}, {date}, "
+                                             "{modifier}, {batch}, {answer} or {reason}");
+    assert_form(TEXTS(S("{name}")), "ack_forms: lines: must contain {answer}, the status of the file");
+    assert_form(
+        TEXTS(S("{date} {modifier} {answer}")),
+        "ack_forms: lines: must identify the file with {name}, or with {origin}, {date} and {modifier}");
     assert_form(TEXTS(S("{name} {answer}"), S("File")),
-                "ack_forms: each line behind the first has a placeholder");
-    assert_form(TEXTS(S("{name}  {answer}")), "ack_forms: one blank stands for any number of them");
+                "ack_forms: every line after the first needs a placeholder");
+    assert_form(TEXTS(S("{name}  {answer}")),
+                "ack_forms: use a single space, which matches any number of spaces");
 }
 
 static void the_fed_ends_pended(void **state)

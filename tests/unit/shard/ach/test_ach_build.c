@@ -285,7 +285,7 @@ static void test_outputs(void **state)
     arena_release(&a);
     text.p[5] = '-';
     assert_int_equal(ach_verify(span_bytes(&text), verify_leave_of(s), &found, why, sizeof why), SG_INVALID);
-    assert_string_equal(why, "the file is not in base64");
+    assert_string_equal(why, "the file is not valid base64");
     bytes_release(&usual);
     bytes_release(&unfilled);
     bytes_release(&one_line);

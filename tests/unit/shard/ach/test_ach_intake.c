@@ -564,8 +564,8 @@ static void leniencies_have_names(void **state)
     (void)state;
     assert_int_equal(ach_leniencies_parse(span_str("totals"), &forgiven, why, sizeof why), SG_INVALID);
     assert_string_equal(
-        why, "totals can't be forgiven; these can: record-length, line-end, blocking, batch-number, "
-             "effective-date, trace-number, entry-hash, company, originating-dfi");
+        why, "totals is not a rule that can be relaxed. These are: record-length, line-end, blocking, "
+             "batch-number, effective-date, trace-number, entry-hash, company, originating-dfi");
     assert_int_equal(ach_leniencies_parse(span_str("blocking,"), &forgiven, why, sizeof why), SG_OK);
     assert_int_equal(ach_leniencies_parse(span_str(",blocking"), &forgiven, why, sizeof why), SG_INVALID);
 }

@@ -141,8 +141,7 @@ static void test_refused_rename_is_told(void **state)
     struct world_leader *l = world_elect(w);
     world_run(w, 10ull * 1000);
     assert_int_equal(uploads_status(&l->duties.uploads, &status, 1), 1);
-    assert_string_equal(status.last_error,
-                        "the staged copy is still in its place after the rename: in a test");
+    assert_string_equal(status.last_error, "the staged copy is still there after the rename: in a test");
     w->on_request = NULL;
     world_run(w, 120ull * 1000);
     assert_int_equal(world_file_state(w, 1), FILE_UPLOADED);

@@ -369,7 +369,8 @@ static void nobody_writes_it_but_nodes(void **state)
 {
     (void)state;
     struct node_world *w = node_check_serving(1);
-    node_check_refused(node_world_verb(w, 0, REQUEST_AUDIT_WRITE, 0, NULL), SG_UNSUPPORTED, "does not know");
+    node_check_refused(node_world_verb(w, 0, REQUEST_AUDIT_WRITE, 0, NULL), SG_UNSUPPORTED,
+                       "does not support");
     node_world_free(w);
 }
 

@@ -156,7 +156,7 @@ static void test_missing_directories(void **state)
     assert_int_equal(access(p.drop, F_OK), -1); /* Never made. */
     r = ask(&p, BANK_STAT, BANK_STAGING, "T");
     directory_execute(&r);
-    assert_text(&r, BANK_FAILED, "create or mount it");
+    assert_text(&r, BANK_FAILED, "Create or mount it");
     /* A directory in its place is seen at once: nothing is kept open. */
     assert_int_equal(mkdir(p.drop, 0700), 0);
     assert_int_equal(answer(&p, BANK_STAT, BANK_STAGING, "T"), BANK_OK);
@@ -177,7 +177,7 @@ static void test_paths(void **state)
     p.endpoint.staging_dir = span_str(parent_gone);
     r = ask(&p, BANK_PROBE, BANK_STAGING, "probe");
     directory_execute(&r);
-    assert_text(&r, BANK_FAILED, "making staging_dir");
+    assert_text(&r, BANK_FAILED, "cannot create staging_dir");
     test_dir_remove(&p.dir);
 }
 
@@ -262,7 +262,7 @@ static void test_two_devices(void **state)
     p.endpoint.staging_dir = span_str(elsewhere);
     struct bank_request r = ask(&p, BANK_PROBE, BANK_STAGING, "probe");
     directory_execute(&r);
-    assert_text(&r, BANK_FAILED, "must share a file system");
+    assert_text(&r, BANK_FAILED, "Put staging_dir and drop_dir on the same file system");
     assert_int_equal(rmdir(elsewhere), 0);
     test_dir_remove(&p.dir);
 }
@@ -304,10 +304,10 @@ static void test_full_disk(void **state)
     int unmounted = umount(root);
     test_dir_remove(&p.dir);
     assert_true(made && unmounted == 0);
-    assert_text(&r, BANK_DOUBT, "free space");
+    assert_text(&r, BANK_DOUBT, "Free up disk space");
     assert_int_equal(there, BANK_ABSENT);
     assert_int_equal(small.answer, BANK_OK);
-    assert_text(&probe, BANK_FAILED, "free space"); /* Before any claim. */
+    assert_text(&probe, BANK_FAILED, "Free up disk space"); /* Before any claim. */
 }
 
 /* --- Two nodes, one staged file, a quick bank ---------------------------------------------- */
@@ -538,7 +538,7 @@ static void test_agent_probes_once(void **state)
     p.endpoint.kind = ENDPOINT_NONE;
     send(bank, &p, &a, BANK_PROBE);
     (void)test_loop_run(t);
-    assert_text(&a.request, BANK_FAILED, "of a kind that this version does not know");
+    assert_text(&a.request, BANK_FAILED, "does not support the endpoint's kind");
     bank_agent_free(agent);
     test_loop_free(t);
     test_dir_remove(&p.dir);

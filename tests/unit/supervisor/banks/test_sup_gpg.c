@@ -134,17 +134,18 @@ static void test_says_what_is_missing(void **state)
     static const struct {
         const char *to, *by, *keys, *passphrase, *part;
     } rows[] = {
-        {"0123456789ABCDEF0123456789ABCDEF01234567", "", "keys", "", "there is no key 0123456789ABCDEF"},
-        {bank.fingerprint, "", "bad", "", "readme there is no key as 'gpg --export' writes it"},
-        {bank.fingerprint, "", "none", "", "there is no key"},
-        {bank.fingerprint, "", "nowhere", "", "the directory nowhere"},
-        {old.fingerprint, "", "keys", "", "has ended at 2020-01-31"},
+        {"0123456789ABCDEF0123456789ABCDEF01234567", "", "keys", "",
+         "key 0123456789ABCDEF0123456789ABCDEF01234567 is not in"},
+        {bank.fingerprint, "", "bad", "", "readme is not a key in the format of 'gpg --export'"},
+        {bank.fingerprint, "", "none", "", "is not in none"},
+        {bank.fingerprint, "", "nowhere", "", "the key directory nowhere"},
+        {old.fingerprint, "", "keys", "", "expired at 2020-01-31"},
         {gone.fingerprint, "", "keys", "", "was revoked"},
-        {mute.fingerprint, "", "keys", "", "can't encrypt"},
+        {mute.fingerprint, "", "keys", "", "cannot encrypt, or its subkey"},
         {subkey.fingerprint, "", "keys", "", "is a subkey"},
-        {bank.fingerprint, other.fingerprint, "keys", "", "without its secret part"},
-        {bank.fingerprint, acme.fingerprint, "keys", "", "has a passphrase"},
-        {bank.fingerprint, acme.fingerprint, "keys", "wrong.pass", "has another passphrase"},
+        {bank.fingerprint, other.fingerprint, "keys", "", "has no secret key"},
+        {bank.fingerprint, acme.fingerprint, "keys", "", "needs a passphrase"},
+        {bank.fingerprint, acme.fingerprint, "keys", "wrong.pass", "cannot be unlocked with the passphrase"},
         {bank.fingerprint, acme.fingerprint, "keys", "no.pass", "secret no.pass in secrets_dir"},
     };
     (void)state;

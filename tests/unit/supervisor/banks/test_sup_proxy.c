@@ -47,17 +47,18 @@ static const struct {
      TEXT(SOCKS_HELLO SOCKS_TO_NAME)},
     {"with user and password", PROXY_SOCKS5, "bank", true, TEXT("\5\2\1\0" SOCKS_IS_THERE BANNER), NULL,
      TEXT("\5\1\2\1\2me\6s3cret" SOCKS_TO_NAME)},
-    {"a wrong password", PROXY_SOCKS5, "bank", true, TEXT("\5\2\1\1"), "refuses user or password",
+    {"a wrong password", PROXY_SOCKS5, "bank", true, TEXT("\5\2\1\1"), "rejected the user or password",
      TEXT("\5\1\2\1\2me\6s3cret")},
-    {"a password is wanted", PROXY_SOCKS5, "bank", false, TEXT("\5\377"), "wants a user and a password",
+    {"a password is wanted", PROXY_SOCKS5, "bank", false, TEXT("\5\377"), "requires a user and password",
      TEXT(SOCKS_HELLO)},
     {"a server that refuses", PROXY_SOCKS5, "bank", false, TEXT("\5\0\5\5\0\1\0\0\0\0\0\0"),
-     "the server refuses the connection", TEXT(SOCKS_HELLO SOCKS_TO_NAME)},
+     "the server refused the connection", TEXT(SOCKS_HELLO SOCKS_TO_NAME)},
     {"a code of a later time", PROXY_SOCKS5, "bank", false, TEXT("\5\0\5\377\0\1\0\0\0\0\0\0"),
-     "for a reason that is unknown", TEXT(SOCKS_HELLO SOCKS_TO_NAME)},
+     "for an unknown reason", TEXT(SOCKS_HELLO SOCKS_TO_NAME)},
     {"an HTTP proxy is no SOCKS", PROXY_SOCKS5, "bank", false, TEXT("HTTP/1.1 400 Bad Request\r\n\r\n"),
-     "does not speak SOCKS 5", TEXT(SOCKS_HELLO)},
-    {"the end", PROXY_SOCKS5, "bank", false, TEXT("\5"), "it ended the connection", TEXT(SOCKS_HELLO)},
+     "does not support SOCKS 5", TEXT(SOCKS_HELLO)},
+    {"the end", PROXY_SOCKS5, "bank", false, TEXT("\5"), "the proxy closed the connection",
+     TEXT(SOCKS_HELLO)},
     {"a name, HTTP", PROXY_HTTP, "bank", false, TEXT("HTTP/1.1 200 OK\r\nX: y\r\n\r\n" BANNER), NULL,
      TEXT("CONNECT bank:22 HTTP/1.1\r\nHost: bank:22\r\n\r\n")},
     {"the newer kind, HTTP", PROXY_HTTP, "2001:db8::1", false, TEXT("HTTP/1.0 200 OK\r\n\r\n" BANNER), NULL,
@@ -66,12 +67,13 @@ static const struct {
      TEXT("CONNECT bank:22 HTTP/1.1\r\nHost: bank:22\r\nProxy-Authorization: Basic bWU6czNjcmV0\r\n\r\n")},
     {"a wrong password, HTTP", PROXY_HTTP, "bank", true,
      TEXT("HTTP/1.1 407 Proxy Authentication Required\r\n\r\n"),
-     "407 Proxy Authentication Required: correct user",
+     "407 Proxy Authentication Required. Correct the user",
      TEXT("CONNECT bank:22 HTTP/1.1\r\nHost: bank:22\r\nProxy-Authorization: Basic bWU6czNjcmV0\r\n\r\n")},
     {"it is forbidden", PROXY_HTTP, "bank", false, TEXT("HTTP/1.1 403 Forbid\033den\r\n\r\n"),
-     "403 Forbid?den: ask who keeps the proxy", TEXT("CONNECT bank:22 HTTP/1.1\r\nHost: bank:22\r\n\r\n")},
-    {"an SSH server is no proxy", PROXY_HTTP, "bank", false, TEXT("SSH-2.0-x\r\n\r\n"), "does not speak HTTP",
+     "403 Forbid?den. Ask the proxy's administrator",
      TEXT("CONNECT bank:22 HTTP/1.1\r\nHost: bank:22\r\n\r\n")},
+    {"an SSH server is no proxy", PROXY_HTTP, "bank", false, TEXT("SSH-2.0-x\r\n\r\n"),
+     "response is not HTTP", TEXT("CONNECT bank:22 HTTP/1.1\r\nHost: bank:22\r\n\r\n")},
 };
 
 struct rig {
@@ -147,7 +149,7 @@ static void test_one_that_says_nothing(void **state)
         char why[256] = "";
         rig_make(&r, (enum proxy_kind)kind, false);
         assert_false(pass(&r, "bank", 50, why, sizeof why));
-        assert_non_null(strstr(why, "proxy proxy port 1080: no answer within connect_timeout"));
+        assert_non_null(strstr(why, "proxy proxy port 1080: no response within connect_timeout"));
         rig_release(&r);
     }
 }
@@ -162,7 +164,7 @@ static void test_one_without_end(void **state)
     memset(header, 'x', sizeof header);
     assert_int_equal(write(r.theirs, header, sizeof header), sizeof header);
     assert_false(pass(&r, "bank", 10000, why, sizeof why));
-    assert_non_null(strstr(why, "its answer has no end"));
+    assert_non_null(strstr(why, "the proxy's response is too long"));
     rig_release(&r);
 }
 
@@ -200,7 +202,7 @@ static void test_addresses_of_a_name(void **state)
     (void)close(fd);
     assert_true(network_parse(span_str("192.0.2.0/24"), &allowed.list[0]));
     assert_int_equal(tcp_connect(&way, why, sizeof why), -1);
-    assert_non_null(strstr(why, "none of the allowed_addresses"));
+    assert_non_null(strstr(why, "is not in this node's allowed_addresses"));
     (void)close(server);
 }
 
@@ -219,7 +221,7 @@ static void test_an_address_that_drops(void **state)
         way.deadline_ms = tcp_now_ms() + 300;
         fds[count] = tcp_connect(&way, why, sizeof why);
     } while (fds[count++] >= 0);
-    assert_non_null(strstr(why, "no answer within connect_timeout: is a firewall between?"));
+    assert_non_null(strstr(why, "no response within connect_timeout. Check firewalls"));
     while (--count > 0) {
         (void)close(fds[count - 1]);
     }

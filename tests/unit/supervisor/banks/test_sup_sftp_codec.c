@@ -214,7 +214,7 @@ static const struct {
     {                                                       \
         reason, bytes, sizeof(bytes) - 1, begin, open, text \
     }
-    ROW("nothing", "", SFTP_BROKEN, SFTP_BROKEN, "the connection broke while an answer was awaited"),
+    ROW("nothing", "", SFTP_BROKEN, SFTP_BROKEN, "the connection was lost while waiting for a response"),
     ROW("a login script's text", "Welcome to the bank\n", SFTP_BROKEN, SFTP_BROKEN, "is not SFTP"),
     ROW("an empty packet", "\0\0\0\0", SFTP_BROKEN, SFTP_BROKEN, "is not SFTP"),
     ROW("a longer packet than any", "\0\4\4\1", SFTP_BROKEN, SFTP_BROKEN, "is not SFTP"),
@@ -225,13 +225,16 @@ static const struct {
         SFTP_BROKEN, "extensions"),
     ROW("an extension without data", "\0\0\0\12\2\0\0\0\3\0\0\0\1x", SFTP_BROKEN, SFTP_BROKEN, "extensions"),
     ROW("a handle", VERSION_3 "\0\0\0\12\146\0\0\0\0\0\0\0\1h", SFTP_OK, SFTP_OK, ""),
-    ROW("an id of no request", VERSION_3 "\0\0\0\12\146\0\0\0\1\0\0\0\1h", SFTP_OK, SFTP_BROKEN, "not asked"),
+    ROW("an id of no request", VERSION_3 "\0\0\0\12\146\0\0\0\1\0\0\0\1h", SFTP_OK, SFTP_BROKEN,
+        "unexpected response"),
     ROW("a handle longer than the packet", VERSION_3 "\0\0\0\12\146\0\0\0\0\0\0\0\2h", SFTP_OK, SFTP_BROKEN,
         "malformed"),
-    ROW("another kind", VERSION_3 "\0\0\0\12\147\0\0\0\0\0\0\0\1h", SFTP_OK, SFTP_BROKEN, "another kind"),
+    ROW("another kind", VERSION_3 "\0\0\0\12\147\0\0\0\0\0\0\0\1h", SFTP_OK, SFTP_BROKEN,
+        "unexpected packet type"),
     ROW("success without a handle", VERSION_3 "\0\0\0\11\145\0\0\0\0\0\0\0\0", SFTP_OK, SFTP_BROKEN,
-        "no sense"),
-    ROW("a status without its number", VERSION_3 "\0\0\0\5\145\0\0\0\0", SFTP_OK, SFTP_BROKEN, "no sense"),
+        "invalid status"),
+    ROW("a status without its number", VERSION_3 "\0\0\0\5\145\0\0\0\0", SFTP_OK, SFTP_BROKEN,
+        "invalid status"),
     ROW("a status without words", VERSION_3 "\0\0\0\11\145\0\0\0\0\0\0\0\2", SFTP_OK, SFTP_NO_SUCH_FILE,
         "status 2"),
     ROW("a status of a later version", VERSION_3 "\0\0\0\11\145\0\0\0\0\0\0\0\16", SFTP_OK, SFTP_OTHER,
@@ -363,7 +366,7 @@ static void test_extensions_not_offered(void **state)
     sftp_init(&s, (struct sftp_stream){canned_write, canned_read, &c});
     assert_int_equal(sftp_begin(&s), SFTP_OK);
     assert_int_equal(sftp_posix_rename(&s, "/a", "/b"), SFTP_UNSUPPORTED);
-    assert_string_equal(s.text, "the server does not offer posix-rename@openssh.com");
+    assert_string_equal(s.text, "the server does not support posix-rename@openssh.com");
     assert_int_equal(sftp_fsync(&s, &h), SFTP_UNSUPPORTED);
     assert_int_equal(sftp_statvfs(&s, "/", &space), SFTP_UNSUPPORTED);
     assert_false(s.is_broken);

@@ -170,7 +170,7 @@ static void who_was_retired_stays_so(void **state)
     assert_int_equal(catalog_plan_rollback(r->model, first, &r->arena, &plan, why, sizeof why), SG_OK);
     assert_lines(&plan, (const char *const[]){"~ endpoint bank", "~ shard 231380104", NULL});
     assert_int_equal(plan.warnings_count, 1);
-    assert_non_null(strstr((const char *)plan.warnings[0].p, "shard 231380104"));
+    assert_non_null(strstr((const char *)plan.warnings[0].p, "stay retired, such as 231380104"));
     assert_int_equal(catalog_rig_apply(r, r->model->version, plan.changes, plan.changes_count), SG_OK);
     assert_true(r->model->cluster.shards[0].retired);
     assert_prints(&r->model->cluster, "text: upper", true);
@@ -178,7 +178,7 @@ static void who_was_retired_stays_so(void **state)
     assert_int_equal(catalog_rig_plan(r, SHARD(""), &plan), SG_OK);
     assert_int_equal(plan.risks[0], CATALOG_RISK_MONEY);
     assert_int_equal(plan.warnings_count, 1);
-    assert_non_null(strstr((const char *)plan.warnings[0].p, "takes payments again"));
+    assert_non_null(strstr((const char *)plan.warnings[0].p, "will accept payments again"));
     catalog_rig_free(r);
 }
 

@@ -223,7 +223,7 @@ static void a_file_without_its_option_is_told_of_it(void **state)
 {
     struct cli_run *f = *state;
     assert_int_equal(cli_run(f, (const char *const[]){"apply", "cluster.yaml", NULL}), CLI_USAGE);
-    assert_non_null(strstr(f->errors, "a file is named with -f: shardgate apply -f cluster.yaml"));
+    assert_non_null(strstr(f->errors, "give the file with -f: shardgate apply -f cluster.yaml"));
 }
 
 static void some_verbs_need_no_node(void **state)
@@ -486,10 +486,10 @@ static void a_stopped_replica_has_no_digest_of_its_own(void **state)
     assert_prints(f, "checksum");
     f->json[REQUEST_SHARDS_LIST] = "{\"shards\":[]}"; /* It holds none. */
     assert_int_equal(cli_run(f, line), CLI_FAILED);
-    assert_prints(f, "does not serve its replica");
+    assert_prints(f, "is not serving its replica");
     f->json[REQUEST_HASH] = "{\"applied_index\":7,\"digest\":\"aa\"}"; /* Whose is it? */
     assert_int_equal(cli_run(f, line), CLI_FAILED);
-    assert_prints(f, "makes no sense");
+    assert_prints(f, "its response is invalid");
 }
 
 /* --- apply ---------------------------------------------------------------------------------- */
@@ -511,10 +511,10 @@ static void apply_shows_the_difference_first(void **state)
     assert_non_null(strstr(f->errors, "warning: what waits stays behind"));
     assert_non_null(strstr(f->asked, "dry_run=true"));
     assert_int_equal(cli_run(f, wet), CLI_DONE);
-    assert_string_equal(f->output,
-                        "+ originator acme\n~ endpoint b\n    - drop_dir: x\n    + drop_dir: y\napplied\n"
-                        "the endpoint is not tried yet: 'shardgate endpoints probe b' tells whether "
-                        "each node can use it\n");
+    assert_string_equal(
+        f->output,
+        "+ originator acme\n~ endpoint b\n    - drop_dir: x\n    + drop_dir: y\napplied\nthe endpoint has "
+        "not been tested yet. Run 'shardgate endpoints probe b' to check that every node can use it\n");
     assert_null(strstr(f->asked, "dry_run"));
     f->json[REQUEST_APPLY] = "{\"v\":1,\"applied\":false,\"changes\":[]}";
     assert_int_equal(cli_run(f, wet), CLI_DONE);
@@ -537,7 +537,7 @@ static void apply_waits_until_it_is_in_force(void **state)
     assert_string_equal(f->asked, "shards show 231380104");
     f->json[REQUEST_SHARDS_SHOW] = "{\"settings_version\":7}"; /* What it had before. */
     assert_int_equal(cli_run(f, line), CLI_UNKNOWN);
-    assert_non_null(strstr(f->errors, "not yet in force on 1 of 1 shards"));
+    assert_non_null(strstr(f->errors, "not yet in effect on 1 of 1 shards"));
     assert_non_null(strstr(f->errors, "'shardgate shards show 231380104'"));
     assert_int_equal(cli_run(f, at_once), CLI_DONE);
     assert_non_null(strstr(f->asked, "apply"));
@@ -588,7 +588,8 @@ static void some_changes_need_a_reason(void **state)
     };
     struct cli_run *f = *state;
     for (size_t i = 0; i < ROWS(lines); i++) {
-        if (cli_run(f, lines[i]) != CLI_USAGE || strstr(f->errors, "--reason TEXT is needed") == NULL) {
+        if (cli_run(f, lines[i]) != CLI_USAGE ||
+            strstr(f->errors, "missing required option --reason TEXT") == NULL) {
             fail_msg("'%s %s' does not ask for a reason: %s", lines[i][0], lines[i][1], f->errors);
         }
     }

@@ -57,7 +57,7 @@ static void test_public_client_with_a_token(void **state)
         int err;
         const char *part;
     } bad[] = {{NULL, 0, SHARDGATE_IO, "token"},
-               {"nonsense\n", 0600, SHARDGATE_INVALID, "no token in it"},
+               {"nonsense\n", 0600, SHARDGATE_INVALID, "does not contain a token"},
                {"nonsense\n", 0640, SHARDGATE_REFUSED, "chmod 600"}};
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         if (bad[i].text != NULL) {

@@ -76,14 +76,14 @@ static void says_what_is_wrong(void **state)
     static const struct {
         const char *yaml, *part;
     } bad[] = {
-        {FTPS(""), "the key host is missing"},
+        {FTPS(""), "missing required key host"},
         {"endpoints:\n  a: {kind: ftps, host: h, user: u, drop_dir: x, staging_dir: y}\n",
-         "the key password is missing"},
+         "missing required key password"},
         {FTPS("host: h, tls: none"), "tls: "},
         {FTPS("host: h, insecure: true"), "unknown key insecure"},
         {FTP("host: h, tls: explicit"), "unknown key tls"},
         {FTPS("host: h, host_keys: x"), "unknown key host_keys"},
-        {FTPS("host: h, epsv: maybe"), "epsv: yes or no"},
+        {FTPS("host: h, epsv: maybe"), "epsv: expected yes or no"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
@@ -146,17 +146,17 @@ static void catalog_refuses_what_cannot_be_meant(void **state)
         const char *yaml, *part; /* NULL: taken. */
     } rows[] = {
         {full, NULL},
-        {FTP("host: ftp.example.net"), "sends the password and every payment in clear"},
+        {FTP("host: ftp.example.net"), "sends the password and every payment unencrypted"},
         {FTP("host: 10.0.0.1"), "insecure: true"},
         {FTP("host: localhost"), NULL},
         {FTP("host: \"::1\""), NULL},
-        {FTPS("host: \"ftp://h\""), "endpoint a: host: a name or an address"},
-        {FTPS("host: h, ca: /etc/ssl/ca"), "named by their file in secrets_dir"},
-        {FTPS("host: h, certificate: c"), "one needs the other"},
-        {FTPS("host: h, passphrase: c"), "passphrase: belongs to a key"},
+        {FTPS("host: \"ftp://h\""), "endpoint a: host: expected a host name or an IP address"},
+        {FTPS("host: h, ca: /etc/ssl/ca"), "the name of a file in secrets_dir"},
+        {FTPS("host: h, certificate: c"), "must be set together"},
+        {FTPS("host: h, passphrase: c"), "passphrase is allowed only with key"},
         {FTPS("host: h, request_timeout: 999ms"), "from 1s to 600s"},
         {"endpoints:\n  a: {kind: ftps, host: h, user: u, password: p, drop_dir: /in, staging_dir: /in/.}\n",
-         "staging_dir must not be drop_dir"},
+         "staging_dir must not be the drop_dir"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

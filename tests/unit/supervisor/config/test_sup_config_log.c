@@ -60,10 +60,10 @@ static void refuses(void **state)
     static const struct {
         const char *key, *part;
     } rows[] = {
-        {"log: xml", "one of text, json is expected"},
-        {"log: {format: json, levels: warn}", "with their levels are expected"},
+        {"log: xml", "expected one of text, json"},
+        {"log: {format: json, levels: warn}", "components to log levels"},
         {"log: {levels: {upload: loud}}", "one of debug, info, warn, error"},
-        {"log: {levels: {upload.retry.and.all.of.that: info}}", "the first word of its events"},
+        {"log: {levels: {upload.retry.and.all.of.that: info}}", "the first word of its event names"},
         {"log: {file: node.log}", "file"},
         {"limits: {requests_per_second: 0}", "a number from 1 to 1000000"},
         {"limits: {request_per_second: 5}", "did you mean requests_per_second?"},

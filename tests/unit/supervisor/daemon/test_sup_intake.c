@@ -242,12 +242,11 @@ static void a_wrong_file_has_its_reason(void **state)
     assert_int_equal(world.requests, 0);
     assert_true(is_there("failed/cut.ach"));
     assert_reason("failed/cut.ach.reason",
-                  "line 10: record-order: the file ends without a file control: it may be cut off\n"
-                  "nothing of it was accepted now\n"
-                  "payments of it may be in from before: if 'shardgate transfers show "
-                  "ach-122105278-2611231305A-1' finds one,\n'shardgate transfers cancel "
-                  "ach-122105278-2611231305A' before");
-    assert_non_null(strstr(world.trouble, "1 texts *.reason"));
+                  "line 10: record-order: the file control record is missing, so the file may be "
+                  "truncated\nthis attempt accepted no payments\nsome of its payments may have been accepted "
+                  "earlier. If 'shardgate transfers show ach-122105278-2611231305A-1' finds one,\nrun "
+                  "'shardgate transfers cancel ach-122105278-2611231305A' before");
+    assert_non_null(strstr(world.trouble, "1 rejected file is in"));
     assert_int_equal(unlink(path_of("failed/cut.ach.reason")), 0);
     test_loop_advance(world.time, ROUND_MS);
     assert_string_equal(world.trouble, "");
@@ -313,8 +312,8 @@ static void a_very_large_file_is_left_to_people(void **state)
     test_loop_advance(world.time, 1000ull * INTAKE_SETTLE_S + ROUND_MS);
     assert_int_equal(world.requests, 0);
     assert_reason("failed/a.ach.reason",
-                  "it has more than 32 MiB, which a node does not take by itself: "
-                  "'shardgate transfers submit FILE' does\nnothing of it was accepted now\n");
+                  "the file is larger than the intake limit of 32 MiB. Submit it with 'shardgate transfers "
+                  "submit FILE'\nthis attempt accepted no payments\n");
 }
 
 /* As another node, and then who hands files in. */
@@ -375,7 +374,7 @@ static void what_cant_be_moved_is_not_submitted(void **state)
     assert_non_null(strstr(world.trouble, "/done: No such file or directory"));
     (void)snprintf(c->done_dir, sizeof c->done_dir, "/dev/shm");
     test_loop_advance(world.time, ROUND_MS);
-    assert_non_null(strstr(world.trouble, "/dev/shm: files can't be moved there from "));
+    assert_non_null(strstr(world.trouble, "cannot move files to /dev/shm from "));
     assert_int_equal(world.requests, 0);
     memcpy(c->done_dir, done, sizeof done);
     assert_int_equal(mkdir(done, 0700), 0);

@@ -281,7 +281,7 @@ static void test_under_tls(void **state)
     const struct {
         struct tls_identity *tls;
         const char *text;
-    } refused[] = {{mallory, "refuses us"}, {NULL, "the other side speaks TLS"}};
+    } refused[] = {{mallory, "the other side rejected the connection"}, {NULL, "the other side uses TLS"}};
     tally_init(&t);
     fake_node_open(&n, NULL);
     for (size_t i = 0; i < 2; i++) {

@@ -90,7 +90,7 @@ static void a_probe_that_fails_is_no_file(void **state)
     node_world_advance(w, 60000);
     const struct reply *r = node_world_verb(w, node_world_leader(w, ABA_A, 5000), REQUEST_STATUS, 0, NULL);
     node_check_ok(r);
-    assert_true(node_check_has(r->json, "the probe of its endpoint failed"));
+    assert_true(node_check_has(r->json, "the endpoint probe failed"));
     assert_false(node_check_has(r->json, "file 0"));
     node_world_free(w);
 }

@@ -32,8 +32,8 @@ static void leadership_goes_to_who_reaches_the_bank(void **state)
     node_world_advance(w, 10000);
     assert_int_equal(node_world_leader(w, ABA_A, 1), other);
     (void)snprintf(text, sizeof text,
-                   "n%zu can't reach endpoint bank: n%zu leads from now on, and will try it", leader + 1,
-                   other + 1);
+                   "n%zu cannot reach endpoint bank, so leadership is moving to n%zu, which will try next",
+                   leader + 1, other + 1);
     assert_true(is_told(w, other, text));
 
     /* A file goes out, which the first leader could not have sent. */
@@ -74,7 +74,7 @@ static void an_outage_at_the_bank_is_reported(void **state)
     node_check_ok(node_check_submit(w, leader, "a", ABA_A));
     node_check_ok(node_world_verb(w, leader, REQUEST_WINDOWS_CLOSE, ABA_A, NULL));
     node_world_advance(w, 2 * MINUTE_MS);
-    assert_false(is_told(w, leader, "leads from now on"));
+    assert_false(is_told(w, leader, "leadership is moving to"));
     const struct reply *r =
         node_world_verb(w, leader, REQUEST_FILES_SHOW, ABA_A, (const char *const[]){"file", "1", NULL});
     node_check_ok(r);

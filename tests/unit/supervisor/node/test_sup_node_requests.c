@@ -18,7 +18,7 @@ static void finds_the_nearest_routing_number(void **state)
     for (size_t i = 0; i < 3; i++) {
         node_check_refused(node_check_submit(w, i, "a", 231380105), SG_NOTFOUND, "did you mean 231380104?");
         node_check_refused(node_check_submit(w, i, "a", 999999999), SG_NOTFOUND,
-                           "no shard has the routing number 999999999:");
+                           "no shard has the routing number 999999999.");
     }
     node_world_free(w);
 }
@@ -91,9 +91,9 @@ static void a_minority_says_so_in_time(void **state)
                         .transfers = &t,
                         .transfers_count = 1};
     const struct reply *reply = node_world_ask(w, 0, &r, 1200);
-    node_check_refused(reply, SG_UNAVAILABLE, "no leader that could be reached in time");
+    node_check_refused(reply, SG_UNAVAILABLE, "cannot reach a leader of 231380104 in time");
     r = (struct request){.kind = REQUEST_APPLY, .timeout_ms = 500};
-    node_check_refused(node_world_ask(w, 0, &r, 700), SG_UNAVAILABLE, "the catalog has no leader");
+    node_check_refused(node_world_ask(w, 0, &r, 700), SG_UNAVAILABLE, "cannot reach a leader of the catalog");
     node_check_ok(node_world_verb(w, 0, REQUEST_STATUS, 0, NULL));
     node_world_free(w);
 }
@@ -122,7 +122,7 @@ static void a_damaged_replica_passes_requests_on(void **state)
         node_check_ok(r);
         assert_true(node_check_has(r->json, "\"health\":\"degraded\""));
         assert_true(
-            node_check_has(r->json, i == leader ? "\"kind\":\"shard\"" : "of its replicas are stopped"));
+            node_check_has(r->json, i == leader ? "\"kind\":\"shard\"" : "of the node's replicas stopped"));
     }
     node_world_free(w);
 }
@@ -160,7 +160,7 @@ static void damaged_rows_are_rebuilt(void **state)
     assert_int_equal(r->results[0].outcome, OUTCOME_FOLDED);
     r = node_world_verb(w, leader, REQUEST_EVENTS, ABA_A, NULL);
     assert_true(node_check_has(r->json, "the replica on n")); /* People are told, by its name. */
-    assert_true(node_check_has(r->json, "had wrong rows"));
+    assert_true(node_check_has(r->json, "had bad data"));
     node_world_free(w);
 }
 
@@ -173,7 +173,7 @@ static void full_disk(void **state)
     mem_kv_set_free_bytes(node_world_disk(w, leader, 0), STORE_FREE_SPACE_MIN_BYTES - 1);
     for (size_t i = 0; i < 3; i++) {
         node_check_refused(node_check_submit(w, i, "a", ABA_A), SG_BUSY,
-                           "is nearly full: nothing was accepted");
+                           "nothing was accepted: the disk of the shard's leader");
     }
     const struct reply *r = node_world_verb(w, leader, REQUEST_STATUS, 0, NULL);
     node_check_ok(r);
@@ -273,7 +273,7 @@ static void repeats_what_may_be_repeated(void **state)
             node_check_ok(node_world_answer(w, call));
             assert_true(node_check_has(node_world_answer(w, call)->json, "\"outcome\":\"done\""));
         } else {
-            node_check_refused(node_world_answer(w, call), rows[i].err, "it may or may not have happened");
+            node_check_refused(node_world_answer(w, call), rows[i].err, "so the outcome is unknown");
         }
         node_world_set_filter(w, NULL, NULL);
     }
@@ -316,7 +316,7 @@ static void goes_on_without_a_silent_leader(void **state)
     /* What must not be done twice waits for its answer. */
     assert_null(node_world_answer(w, once));
     node_world_advance(w, REQUEST_TIMEOUT_MS);
-    node_check_refused(node_world_answer(w, once), SG_UNKNOWN, "no answer in time");
+    node_check_refused(node_world_answer(w, once), SG_UNKNOWN, "timed out waiting for");
     node_world_set_filter(w, NULL, NULL);
     node_world_free(w);
 }
@@ -334,7 +334,7 @@ static void does_not_deny_an_earlier_try(void **state)
         mem_kv_set_free_bytes(node_world_disk(w, i, 0), 0);
     }
     node_world_advance(w, REQUEST_TIMEOUT_MS + 100);
-    node_check_refused(node_world_answer(w, call), SG_UNKNOWN, "submit again with the same ids");
+    node_check_refused(node_world_answer(w, call), SG_UNKNOWN, "Submit again with the same IDs");
     size_t fresh = send_submit(w, other, "surely", 2000);
     node_world_advance(w, 3000);
     node_check_refused(node_world_answer(w, fresh), SG_BUSY, "nothing was accepted");
@@ -476,7 +476,7 @@ static void tells_of_slow_turns(void **state)
                     (struct stamp){now.clock_us + 31000, now.cpu_us + 30000});
     r = node_world_verb(w, 0, REQUEST_STATUS, 0, NULL);
     assert_true(node_check_has(r->json, "degraded"));
-    assert_true(node_check_has(r->json, "a writer job of lane 0 used 30 ms of CPU"));
+    assert_true(node_check_has(r->json, "a writer job on lane 0 used 30 ms of CPU"));
     r = node_world_verb(w, 0, REQUEST_NODES_SHOW, 0, NULL);
     node_check_ok(r);
     assert_true(node_check_has(r->json, "\"what\":\"loop turn\",\"since\":\"start\""));
@@ -523,9 +523,9 @@ static void tells_of_what_does_not_fit_a_day(void **state)
     node_world_advance(w, 1000); /* The node that is asked may be a follower. */
     r = node_world_verb(w, 0, REQUEST_STATUS, 0, NULL);
     assert_true(node_check_has(r->json, "degraded"));
-    assert_true(
-        node_check_has(r->json, "217 payments are pending, and one day's 36 files of 10 lines hold 216"));
-    assert_true(node_check_has(r->json, "raise limits.max_lines"));
+    assert_true(node_check_has(r->json, "are pending, but one day's 36 files of 10 lines hold at most 216"));
+    assert_true(node_check_has(r->json, "217 payments ($"));
+    assert_true(node_check_has(r->json, "Raise the shard's limits.max_lines"));
     node_world_free(w);
 }
 
@@ -538,7 +538,7 @@ static void a_refused_configuration_changes_nothing(void **state)
         const char *yaml, *part;
     } rows[] = {
         {"endpoints:\n  x: {kind: directory, drop_dir: a, staging_dir: a}\n",
-         "staging_dir must not be drop_dir"},
+         "staging_dir must not be the drop_dir"},
         {"endpoints: [", "test.yaml:2"},
         {"shards:\n  \"231380104\": {endpont: x}\n", "did you mean endpoint?"},
         {"calendars:\n  c: {}\nshards:\n  \"021000021\": {endpoint: nope, destination_name: B, origin: "
@@ -547,11 +547,11 @@ static void a_refused_configuration_changes_nothing(void **state)
         {"shards:\n  \"021000021\": {endpoint: bank, destination_name: B, origin: \"121042882\", "
          "origin_name: A, "
          "windows: {zone: Nowhere/Atall}}\n",
-         "is not a time zone"},
+         "unknown time zone"},
         {"shards:\n  \"021000021\": {endpoint: bank, destination_name: B, origin: \"121042882\", "
          "origin_name: A, "
          "windows: {zone: UTC}, odfi: \"23138010\"}\n",
-         "both send for ODFI 23138010"},
+         "both use ODFI 23138010"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         node_check_refused(

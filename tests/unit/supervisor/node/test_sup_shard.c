@@ -426,7 +426,7 @@ static void test_copies_of_what_was_sent(void **state)
     pay(n, a, "first");
     assert_int_equal(files_in(n->drop), 1); /* Without a place for copies the payment goes. */
     for (unsigned i = 0; i < NODES; i++) {
-        assert_non_null(strstr(trouble(&n->replicas[i]), "opening drop_dir"));
+        assert_non_null(strstr(trouble(&n->replicas[i]), "cannot open the directory"));
     }
     assert_int_equal(mkdir(n->audit, 0700), 0);
     assert_int_equal(mkdir(sent, 0700), 0);

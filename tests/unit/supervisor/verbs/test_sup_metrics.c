@@ -137,7 +137,7 @@ static void test_a_node_alone_says_so(void **state)
     assert_true(node_check_has(figures(w, 0, "100", "false")->data, "shardgate_quorum 0\n"));
     const struct reply *r = node_world_verb(w, 0, REQUEST_PING, 0, NULL);
     assert_true(node_check_has(r->json, "\"up\":true,\"quorum\":false"));
-    assert_true(node_check_has(r->json, "1 of 3 nodes are here and 2 are needed"));
+    assert_true(node_check_has(r->json, "no quorum: 1 of 3 nodes up, 2 needed"));
     node_world_free(w);
 }
 
