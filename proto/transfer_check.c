@@ -439,8 +439,9 @@ static bool check_original(const struct transfer *t, struct why *w)
     bool may_wait = t->after_prenote.n + t->corrects.n > 0;
     if (t->prenote || (!may_wait && !day_is_none(t->effective_date))) {
         return rejection_add(w->r, t->prenote ? FIELD_PRENOTE : FIELD_EFFECTIVE_DATE,
-                             "%s: not allowed together with %s", t->prenote ? "prenote" : "effective_date",
-                             key);
+                             "%s: not allowed with %s, because such a payment %s",
+                             t->prenote ? "prenote" : "effective_date", key,
+                             t->prenote ? "must move money" : "goes out with the next file");
     }
     return true;
 }

@@ -26,9 +26,9 @@ def history_is_kept(c):
     with open(c.dir + "/lost.yaml", "w", encoding="utf-8") as f:
         f.write("endpoints:\n  lost: {kind: directory, drop_dir: bank/gone/in, staging_dir: bank/gone/st}\n")
     said = c.run("apply", "-f", "lost.yaml", "--dry-run")
-    check("endpoint lost: node n1 can't use it" in said.stderr, f"a missing directory: {said.stderr}")
-    check("not in the file, and left as it is" in said.stderr, f"what the file leaves out: {said.stderr}")
-    check(said.stdout.startswith("where payments go"), f"dangers first: {said.stdout}")
+    check("endpoint lost: node n1 cannot use it" in said.stderr, f"a missing directory: {said.stderr}")
+    check("not in the file, so left unchanged" in said.stderr, f"what the file leaves out: {said.stderr}")
+    check(said.stdout.startswith("changes to payment routing"), f"dangers first: {said.stdout}")
     c.run("config", "rollback", last)
     check("900d" not in c.run("export").stdout, "a rollback left the retention")
 
@@ -49,7 +49,7 @@ def history_is_kept(c):
     c.run("shards", "retire", B)
     check(c.ask("shards", "show", B)["retired"], "it is not retired")
     refused = c.cli("shards", "create", B, "--like", A, "--endpoint", "lost")
-    check("come back as it was" in refused.stderr, f"with another endpoint: {refused.stderr}")
+    check("reopens with its old settings" in refused.stderr, f"with another endpoint: {refused.stderr}")
     c.run("shards", "create", B, "--like", A)
     check("retired" not in c.ask("shards", "show", B), "it is still retired")
 
@@ -63,7 +63,7 @@ def terminal(c, keys, resize=False):
     top = subprocess.Popen([program("shardgate"), "top"], stdin=child, stdout=child, stderr=child, env=env,
                            start_new_session=True, preexec_fn=lambda: fcntl.ioctl(0, termios.TIOCSCTTY, 0))
     written = b""
-    while b"\x1b[J" not in written.partition(b"q ends it")[2]:  # The end of its first picture.
+    while b"\x1b[J" not in written.partition(b"press q to quit")[2]:  # The end of its first picture.
         written += os.read(parent, 65536)
     if resize:  # It draws anew at once, and no line is longer than the window.
         fcntl.ioctl(parent, termios.TIOCSWINSZ, struct.pack("HHHH", 10, 40, 0, 0))
@@ -100,7 +100,7 @@ def the_hands_work(c):
     refused = c.cli("drill", "leader-kill", A)
     same(refused.returncode, 4, f"a drill of a shard that is none for tests: {refused.stderr}")
     pending = c.ask("shards", "show", A)["pending"]
-    check("no test shard" in c.run("bench", "submit", A, status=4).stderr, "a benchmark of a shard that is none for tests")
+    check("not a test shard" in c.run("bench", "submit", A, status=4).stderr, "a benchmark of a shard that is none for tests")
     c.apply(c.run("export").stdout.replace("    balanced: false\n", "    balanced: false\n    test: true\n"))
     first, second = c.ask("bench", "submit", A, "--limit", 50), c.ask("bench", "submit", A, "--timeout", "200ms", "--clients", 2)
     check(first["payments"] == 50 and 0 < first["p50_us"] <= first["p99_us"] <= first["max_us"], f"a benchmark: {first}")
@@ -170,7 +170,7 @@ def test_apply():
         with open(c.dir + "/changed.yaml", "w", encoding="utf-8") as f:
             f.write(other)
         said = c.run("apply", "-f", "changed.yaml", "--dry-run").stderr
-        same(said.count("takes no more payments of originator acme"), 2, f"warnings of a dry run: {said}")
+        same(said.count("will no longer accept payments from originator acme"), 2, f"warnings of a dry run: {said}")
 
         history_is_kept(c)
         the_hands_work(c)

@@ -75,7 +75,7 @@ def test_the_trail_is_evidence():
         c.init("--cluster", "other", "--nodes", "x1=127.0.0.1,x2=127.0.0.1", where="other")
         wrong = c.cli("audit", "verify", "--ca", os.path.join("other", "ca.pem"))
         same(wrong.returncode, 6, "status by a CA that signed nobody here")
-        check("another CA" in wrong.stdout, f"it says {wrong.stdout}")
+        check("a different CA" in wrong.stdout, f"it says {wrong.stdout}")
 
 
 def test_copies_go_to_files_and_syslog():

@@ -89,11 +89,11 @@ def test_each_payment_has_its_outcome():
         told = json.loads(build(c, payments, MONDAY.replace(minute=15), ("-o", "json", "--trace", 77), status=1).stdout)
         same([t["outcome"] for t in told["transfers"]], ["in_file", "later", "other_shard", "refused"], "outcomes")
         same([told["transfers"][0][key] for key in ("file", "trace")], [f"ACH-{A}-20261130-SD1-A.ach", "0000077"], "where")
-        check("2 payments are in no file" in build(c, payments[:3]).stderr, "people hear of those that are left out")
+        check("payments left out of the files: 2;" in build(c, payments[:3]).stderr, "people hear of those that are left out")
         check("other_shard" in build(c, payments[:3], more=("--out", "out")).stdout, "and see them beside the files")
         twice = json.loads(build(c, [payments[0]] * 2, more=("-o", "json")).stdout)
         same([[t["outcome"] for t in twice["transfers"]], twice["files"][0]["entries"]], [["in_file", "folded"], 1], "an id twice")
-        check("1 came twice" in build(c, [payments[0]] * 2, more=("-o", "jsonl")).stderr, "in lines, too")
+        check("duplicates: 1." in build(c, [payments[0]] * 2, more=("-o", "jsonl")).stderr, "in lines, too")
         check("has no window NOPE" in build(c, payments[:1], more=("--window", "NOPE"), status=1).stderr, "an unknown window")
         streams = "    streams: {a: {match: {originators: [acme]}}, z: {match: {originators: [zeta]}}, rest: {}}\n"
         named = CONFIG + streams.replace("{match", '{file_name: "{originator}-{date}-{modifier}.ach", match')
@@ -181,7 +181,7 @@ def test_files_that_are_read_in_pieces():
         for form in (made.replace("\n", "\r\n"), flat, flat + "\n", base64.b64encode(made.encode()).decode(),
                      base64.encodebytes(made.encode()).decode()):
             c.run("ach", "diff", "a.ach", "-", given=form)
-        for broken, said in ((made[:-95 * 20], "without its control"), (made + "1\n", "behind the file control"), ("", "line 1")):
+        for broken, said in ((made[:-95 * 20], "control record is missing"), (made + "1\n", "follows the file control"), ("", "line 1")):
             done = c.run("ach", "show", "-", given=broken, status=1)
             check(said in done.stderr and not done.stdout, f"{said}: {done.stderr}")
 
@@ -207,7 +207,7 @@ def test_files_that_are_compared_in_parts_or_cut_short():
             shown.stdout.readline()
             os.truncate(os.path.join(c.dir, "a.ach"), 0)
             said = shown.communicate(timeout=60)[1]
-        check(shown.returncode == 1 and "cut short" in said, f"status {shown.returncode}: {said}")
+        check(shown.returncode == 1 and "truncated" in said, f"status {shown.returncode}: {said}")
         closed = subprocess.run(["sh", "-c", 'exec "$0" ach show - <&-', program("shardgate")], capture_output=True, text=True,
                                 timeout=60, check=False)
         check(closed.returncode == 1 and "standard input: Bad file" in closed.stderr, f"no standard input: {closed}")

@@ -31,7 +31,7 @@ def test_a_clock_ahead():
         for node in c.nodes:
             until(f"{node.name} says so", lambda: [r["subject"] for r in clock_rows(c, node)] == [off.name])
         text = clock_rows(c, right[0])[0]["text"]
-        check(re.search(r"is (7199\d|7200\d)\.\d s ahead of the others'", text), f"it says: {text}")
+        check(re.search(r"is (7199\d|7200\d)\.\d s ahead of the others,", text), f"it says: {text}")
         same(c.cli("status", "--check").returncode, 7, "status of status --check")
         # It leads for a moment, closes nothing, also not by hand, and gives leadership away.
         mark = off.log_mark()
@@ -63,9 +63,9 @@ def test_two_clocks_and_no_third():
         c.apply(settings(A, windows={A: [("W1", hours_from_now(4))]}))
         c.accept(transfers(A, 5))
         for node in c.nodes[:2]:
-            until("it is said", lambda: "no majority says which is right" in str(clock_rows(c, node)))
+            until("it is said", lambda: "no majority agrees on the time" in str(clock_rows(c, node)))
             c.lead(A, node)
-            until("it is noted", lambda: "windows close by the later one" in str(c.ask("events", A)))
+            until("it is noted", lambda: "Windows close by the later clock" in str(c.ask("events", A)))
             same(c.ask("windows", "list", A)["windows"], [], f"windows closed while {node.name} leads")
 
 

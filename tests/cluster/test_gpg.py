@@ -74,10 +74,10 @@ def test_a_node_without_keys():
                                   f"gpg: {keys.setting(armor='true')}}}"}))
         said = c.ask("endpoints", "probe", name, status=1)["failures"][0]
         same(said["node"], n1.name, "who lacks them")
-        check("files can't be encrypted here: the directory keys" in said["text"], f"{said}")
+        check("cannot encrypt files: cannot open the key directory keys" in said["text"], f"{said}")
         without = sshd.settings({A: f"{{kind: directory, drop_dir: {bank.inbox}, staging_dir: {bank.staging}}}"})
         warned = c.cli("apply", "-f", "-", "--dry-run", given=without)
-        check("has gpg no more: the next files go to the bank in clear" in warned.stdout + warned.stderr,
+        check("no longer has gpg, so future files go to the bank without OpenPGP encryption" in warned.stdout + warned.stderr,
               f"an older file of settings: {warned.stdout} {warned.stderr}")
         c.lead(A, n1)
         c.accept(transfers(A, 5))
@@ -95,7 +95,7 @@ def test_a_node_without_keys():
         until("the next one is made", lambda: len(c.files(A)) == 2)
         waits = max(c.files(A), key=lambda f: f["id"])
         early = c.cli("files", "get", waits["id"], "--shard", A, "--sent")
-        check(early.returncode != 0 and "has not begun to go to the bank" in early.stderr and "101 " not in early.stdout,
+        check(early.returncode != 0 and "has not started" in early.stderr and "101 " not in early.stdout,
               f"what was not encrypted passes for what is sent: {early.stdout[:100]} {early.stderr}")
         for node in c.nodes:
             keys.give(node)

@@ -142,7 +142,7 @@ def test_what_is_typed():
             submit_and_close(c, ledger, aba)
         c.wait_files(A, "uploaded")
         ledger.settle(c, A, banks[A])
-        trouble(c, B, f"refused user {ssh.user}")
+        trouble(c, B, f"rejected the login of user {ssh.user}")
         check("Accepted keyboard-interactive/pam" in ssh.text(), "it was let in by something else")
 
 

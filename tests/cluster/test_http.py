@@ -91,7 +91,7 @@ def test_is_it_up():
         for other in c.others(node):
             other.kill()
         down = until("it misses the others", lambda: (a := ask(node, "GET", "/ping")).status == 503 and a)
-        same(down.text, f"DOWN test/{node.name} 1 of 3 nodes are here and 2 are needed\n", "a node alone")
+        same(down.text, f"DOWN test/{node.name} no quorum: 1 of 3 nodes up, 2 needed\n", "a node alone")
         get(node, "/readyz", 503)
         get(node, "/livez")
         same(samples(get(node, "/metrics").text)["shardgate_quorum"], [("", 0)], "and its figure")
@@ -227,7 +227,7 @@ def page_for_each(c, node, secrets):
         same(answer.status, 303, f"{who} signs in: {answer.text}")
         check(all(word in answer.headers["Set-Cookie"] for word in ("HttpOnly", "SameSite=Strict", "Secure")), "its cookie")
         cookies[who] = {"Cookie": answer.headers["Set-Cookie"].partition(";")[0]}
-    check("You are service/prometheus" in get(node, "/ui/", headers=cookies["prometheus"], tls=identity(c)).text, "who reads")
+    check("Signed in as service/prometheus" in get(node, "/ui/", headers=cookies["prometheus"], tls=identity(c)).text, "who reads")
     check("role read" in get(node, "/ui/", 403, headers=cookies["payroll"], tls=identity(c)).text, "who only pays")
     get(node, "/v1/nodes", 401, headers=cookies["prometheus"], tls=identity(c))  # Programs show the token.
 
@@ -341,8 +341,8 @@ def test_every_route_is_described_and_refuses_bad_input():
         same(there, {}, "routes that docs/openapi.yaml lacks")
         for state in load()["components"]["schemas"]["PaymentState"]["enum"]:
             get(node, f"/v1/transfers/{A}?state={state}")
-        for view, part in {"": "Cut-offs", "shards": A, f"shards/{A}": "Replicas", "files": "At the bank", f"files/{A}/{file}": "Its way to the bank",
-                           "holds": "Nothing waits for a person", "events": "file.uploaded", "nodes": "MiB"}.items():
+        for view, part in {"": "Cutoffs", "shards": A, f"shards/{A}": "Replicas", "files": "Uploaded", f"files/{A}/{file}": "Upload progress",
+                           "holds": "Nothing is on hold", "events": "file.uploaded", "nodes": "MiB"}.items():
             check(part in get(node, "/ui/" + view).text, f"/ui/{view} has no '{part}'")
         for (method, path), operation in described.items():
             target = re.sub(r"\{(?!aba)\w+\}", "1", path)

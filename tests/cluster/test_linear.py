@@ -160,7 +160,7 @@ class Client(threading.Thread):
             answered = done.returncode == 0
         else:
             done = self.cluster.cli("transfers", kind, t["id"], "--shard", A, "-o", "json", "--timeout", "8s", to=to)
-            absent = done.returncode == 1 and "no transfer" in done.stdout + done.stderr
+            absent = done.returncode == 1 and "no payment with" in done.stdout + done.stderr
             answered = done.returncode == 0 or absent
             check(answered or done.returncode in (3, 4, 5), f"{kind}: {done.stdout[-300:]}{done.stderr[-300:]}")
             if answered:

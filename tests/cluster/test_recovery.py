@@ -166,7 +166,7 @@ def test_one_shard_into_the_running_cluster():
         until("n3 has all", lambda: c.ask("shards", "show", A, "--data-dir", "n3")["pending"]["entries"] == 1500)
         c.run("backup", "take", "--data-dir", "n3", "--out", "night.sgbackup")
         restore = ("backup", "restore", "night.sgbackup", "--shard", A, "--reason", "two disks are lost")
-        check("is not lost" in c.run(*restore, "--force", status=4).stderr, "a shard that is well is refused")
+        check("does not need a restore" in c.run(*restore, "--force", status=4).stderr, "a shard that is well is refused")
 
         # It sends what waited; then its majority is gone.
         c.run("windows", "close", A)
@@ -174,8 +174,8 @@ def test_one_shard_into_the_running_cluster():
         n4.kill()
         n5.kill()
         shutil.rmtree(n4.dir)
-        until("nobody leads", lambda: "is not lost" not in c.cli(*restore, "--dry-run").stderr)
-        check("n3 has more" in c.run(*restore, status=4).stderr, "what a survivor has is not thrown away unasked")
+        until("nobody leads", lambda: "does not need a restore" not in c.cli(*restore, "--dry-run").stderr)
+        check("n3 has newer data" in c.run(*restore, status=4).stderr, "what a survivor has is not thrown away unasked")
 
         rehearsal.start()
         Bank(rehearsal, A)

@@ -71,7 +71,7 @@ def test_keys_are_learned():
         c.apply(sshd.settings({A: server.endpoint(bank, host_keys="[]")}))
         c.accept(transfers(A, 3))
         c.run("windows", "close", A)
-        trouble(c, A, "the endpoint has no host_keys")
+        trouble(c, A, "no SSH host key is configured for the endpoint")
         check("Accepted" not in server.text(), "somebody logged in to a server that nobody knows")
         before = c.run("export").stdout
         answer = c.run("endpoints", "learn-host-key", f"bank-{A}").stdout
@@ -94,7 +94,7 @@ def test_addresses_that_are_not_allowed():
         c.apply(sshd.settings({A: server.endpoint(Bank(c, A), host="localhost")}))
         c.accept(transfers(A, 3))
         c.run("windows", "close", A)
-        trouble(c, A, "in none of the allowed_addresses of this node's file")
+        trouble(c, A, "is not in this node's allowed_addresses")
         check("Connection from" not in server.text(), "the server was reached")
 
 
@@ -145,7 +145,7 @@ def test_secrets_stay_where_they_are():
         c.accept(transfers(B, 3))
         c.run("windows", "close", B)
         deliver(c, {A: bank})
-        trouble(c, B, f"refused user {server.user}")
+        trouble(c, B, f"rejected the login of user {server.user}")
         places = [node.log for node in c.nodes] + glob.glob(os.path.join(c.dir, "n?", "**"), recursive=True)
         texts = [c.run("export").stdout, json.dumps(c.ask("endpoints", "show", f"bank-{A}")),
                  c.run("events", A).stdout, c.run("events", B).stdout, c.run("status").stdout]
@@ -181,7 +181,7 @@ def test_a_slow_line_and_another_time():
         c.accept(transfers(B, 3))
         c.run("windows", "close", B)
         deliver(c, {A: bank})
-        trouble(c, B, "no answer within connect_timeout")
+        trouble(c, B, "no response within connect_timeout")
         same(slow.files(), [], "files over a line that is none")
 
 
@@ -197,9 +197,9 @@ def test_another_server():
             for aba, way in ways.items()}))
         rows = c.ask("endpoints", "probe", f"bank-{A}")["nodes"]
         same([(row["class"], row["reachable"]) for row in rows], [("hold", True)] * 3, "what it can promise")
-        check(all("flushing" in row["why"] for row in rows), f"why it can't do more: {rows}")
+        check(all("cannot fsync" in row["why"] for row in rows), f"why it can't do more: {rows}")
         rows = c.ask("endpoints", "probe", f"bank-{B}", status=1)["nodes"]
-        check(all("1 of 1 in auth accepted, it wants password" in row["last_failure"] for row in rows),
+        check(all("it accepted 1 of 1 auth methods and requires password" in row["last_failure"] for row in rows),
               f"what is missing: {rows}")
 
 

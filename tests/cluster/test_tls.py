@@ -81,7 +81,7 @@ def test_who_is_let_in():
             renew(c, node)
         refused = c.cli("status", "--timeout", "2s", user="alice")
         same(refused.returncode, 3, "status of somebody whose certificate is taken back")
-        check("refuses us" in refused.stderr, f"it hears {refused.stderr}")
+        check("rejected the connection" in refused.stderr, f"it hears {refused.stderr}")
         c.run("status")
         # Somebody without a certificate.
         env = dict(os.environ, SHARDGATE_CONNECT=c.nodes[0].client, SHARDGATE_CONFIG="", SHARDGATE_CLUSTER="")
@@ -104,7 +104,7 @@ def test_each_may_what_his_roles_say():
         same(c.cli("shards", "show", A, user="alice").returncode, 0, "a reader reads")
         refused = c.cli("windows", "close", A, user="alice")
         same(refused.returncode, 4, "a reader closes a window")
-        check("user/alice may not do this: it needs the role operate" in refused.stderr, f"it hears {refused.stderr}")
+        check("user/alice is not authorized: the request needs the role operate" in refused.stderr, f"it hears {refused.stderr}")
         same(c.cli("status", user="bob").returncode, 4, "somebody without a role")
         check(any('request.refused' in n.log_text() and 'who="user/alice"' in n.log_text() for n in c.nodes), "it is logged")
         c.accept(transfers(A, 3))

@@ -29,7 +29,7 @@ def test_what_is_unsafe_is_a_warning():
         same([row for row in checks if row["state"] == "FAIL" and "bank-d" not in row["text"]], [], "failures but for the missing bank")
         doctor = "\n".join(row["text"] for row in checks if row["state"] == "WARN")
         for words in ("unencrypted", "other users can write to the data directory", "drop_dir of endpoint bank-b",
-                      "staging_dir of endpoint bank-c lies inside drop_dir"):
+                      "staging_dir of endpoint bank-c is inside drop_dir"):
             check(words in status, f"status lacks {words!r}: {status}")
             check(words in doctor, f"doctor lacks {words!r}: {doctor}")
 
@@ -63,7 +63,7 @@ def test_a_new_cluster_is_still_refused():
     def assert_refused(node):
         configure("")
         status, said = refusal(node)
-        check(status == 2 and "in clear" in said, f"without TLS: {status} {said}")
+        check(status == 2 and "unencrypted" in said, f"without TLS: {status} {said}")
         configure("insecure: yes\n")
 
     with Stage() as stage:
@@ -133,7 +133,7 @@ def test_its_payments_are_returned_and_reversed_as_they_were_sent():
         stage.accept([{"id": "back", "routing_number": A, "reverses": "lower-credit"}])
         micro = {**stage.ask("transfers", "show", "micro-debit", "--shard", A, "--reveal"), "id": "again", "routing_number": A}
         keys = "id routing_number originator sec entry_description side account_type rdfi account amount name".split()
-        check("198 cents" in stage.submit([{key: micro[key] for key in keys}])[0]["reason"], "a new debit is rejected")
+        check("at most $1.98" in stage.submit([{key: micro[key] for key in keys}])[0]["reason"], "a new debit is rejected")
         stage.run("windows", "close", A)
         stage.wait_files(A, "uploaded", count=2)
         second = AchFile("second", stage.run("files", "get", 2, "--shard", A).stdout.encode()).entries

@@ -63,13 +63,13 @@ static void says_what_is_wrong(void **state)
     static const struct {
         const char *text, *part;
     } bad[] = {
-        {"", "a type and a key"},
-        {"ssh-ed25519", "a type and a key"},
-        {"ssh-ed25519 ", "another type than it says"},
-        {"bank.example.net " ED25519, "its type is none of"},
-        {"ssh-dss AAAA", "its type is none of"},
-        {" ", "its type is none of"},
-        {ED25519 " root@bank", "leave out what follows"},
+        {"", "a key type and a key"},
+        {"ssh-ed25519", "a key type and a key"},
+        {"ssh-ed25519 ", "does not match its stated type"},
+        {"bank.example.net " ED25519, "the key type must be"},
+        {"ssh-dss AAAA", "the key type must be"},
+        {" ", "the key type must be"},
+        {ED25519 " root@bank", "remove the text after them"},
         {"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMNG7cZBbhB7o+hR77mv2NU2WlsQZRGdfIxL3FaDBnQ", "base64"},
         {"ssh-ed25519 AAAA\nAAAA", "base64"},
         {"ssh-ed25519 AAA=AAAA", "base64"},
@@ -79,7 +79,7 @@ static void says_what_is_wrong(void **state)
         {"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5/////2FhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFh",
          "damaged"}, /* A size beyond its end. */
         {"ecdsa-sha2-nistp256 AAAAC3NzaC1lZDI1NTE5AAAAIMNG7cZBbhB7o+hR77mv2NU2WlsQZRGdfIxL3FaDBnQ0",
-         "another type"},
+         "does not match its stated type"},
         {"ecdsa-sha2-nistp256 "
          "AAAAE2VjZHNhLXNoYTItbmlzdHAyNTYAAAAIbmlzdHAyNTYAAABBAmFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWF"
          "hYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWFhYWE=",

@@ -137,7 +137,7 @@ static void test_same_day_too_late(void **state)
     late.t.amount.n++;
     pay(w, &late, "late");
     assert_outlook(&late, "ND", 24);
-    assert_non_null(strstr(late.note, "too late for the same day"));
+    assert_non_null(strstr(late.note, "the same-day deadline has passed"));
     world_free(w);
 }
 
@@ -203,13 +203,17 @@ static void test_banks_that_are_not_there(void **state)
     } rows[] = {
         {"known", RDFI_REFUSE, {PARTICIPANT_KNOWN, {0}}, OUTCOME_ACCEPTED, ""},
         {"not read yet", RDFI_REFUSE, {PARTICIPANT_UNASKED, {0}}, OUTCOME_ACCEPTED, ""},
-        {"absent, a hint", RDFI_HINT, {PARTICIPANT_ABSENT, {0}}, OUTCOME_ACCEPTED, "does not have it"},
+        {"absent, a hint",
+         RDFI_HINT,
+         {PARTICIPANT_ABSENT, {0}},
+         OUTCOME_ACCEPTED,
+         "is not in the Federal Reserve's directory"},
         {"absent, refused", RDFI_REFUSE, {PARTICIPANT_ABSENT, {0}}, OUTCOME_REJECTED, ""},
         {"moved",
          RDFI_REFUSE,
          {PARTICIPANT_MOVED, {11401533}},
          OUTCOME_ACCEPTED,
-         "the routing number 011401533 now"},
+         "lists 011401533 as this bank's new routing number"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -244,7 +248,7 @@ static void test_a_file_is_taken_as_a_whole(void **state)
     directory_says = (struct participant){.state = PARTICIPANT_ABSENT};
     pay(w, &p, "ach-1234567890-2611230930A-17");
     assert_int_equal(p.outcome, OUTCOME_ACCEPTED);
-    assert_non_null(strstr(p.note, "does not have it"));
+    assert_non_null(strstr(p.note, "is not in the Federal Reserve's directory"));
     world_free(w);
 }
 

@@ -454,13 +454,13 @@ static void test_blanks_in_an_account(void **state)
     struct world *w = world_with_leader();
     struct client *c = one("a", 1);
     c->transfers[0].account = span_str("0012 34-56 ab");
-    submit_noted(w, c, OUTCOME_ACCEPTED, "blanks were removed from the account");
+    submit_noted(w, c, OUTCOME_ACCEPTED, "spaces were removed from the account");
     c = one("a", 1);
     c->transfers[0].account = span_str("001234-56ab");
     submit_noted(w, c, OUTCOME_FOLDED, "");
     c = one("b", 2);
     c->transfers[0].account = span_str(" 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7");
-    submit_noted(w, c, OUTCOME_ACCEPTED, "blanks were removed");
+    submit_noted(w, c, OUTCOME_ACCEPTED, "spaces were removed");
     world_free(w);
 }
 
@@ -475,7 +475,7 @@ static void test_same_day_notes(void **state)
     world_set_clock(w, 23, 16, 46, 0);
     c = one("b", 2);
     c->transfers[0].same_day = true;
-    submit_noted(w, c, OUTCOME_ACCEPTED, "too late for the same day");
+    submit_noted(w, c, OUTCOME_ACCEPTED, "the same-day deadline has passed");
     c = one("c", 3);
     c->transfers[0].same_day = true;
     c->transfers[0].effective_date = day_of(2026, 11, 24); /* Tomorrow is another day. */
@@ -511,7 +511,8 @@ static void test_more_than_a_day_holds(void **state)
         (void)snprintf(id, sizeof id, "t%d", i);
         submit_noted(w, one(id, 1000 + i), OUTCOME_ACCEPTED, "");
     }
-    submit_noted(w, one("more", 1), OUTCOME_ACCEPTED, "more is pending than one day's files hold");
+    submit_noted(w, one("more", 1), OUTCOME_ACCEPTED,
+                 "more payments are pending than one day's files can hold");
     submit_noted(w, one("more", 1), OUTCOME_FOLDED, "");
     world_close(w, "M1");
     duty_wake(&w->current->duties.env, DUTY_SEALING);

@@ -222,7 +222,7 @@ static void note_text(void *told, const struct ach_finding *f)
 
 static void test_a_line_of_the_wrong_length_is_explained(void **state)
 {
-    static const char *const rows[][2] = {{"\n$$END\n", "only lines of nines"},
+    static const char *const rows[][2] = {{"\n$$END\n", "only filler records (all nines)"},
                                           {"\nM\xc3\x84RA\n", "column 2 is not printable"}};
     struct bytes clean = clean_file();
     (void)state;

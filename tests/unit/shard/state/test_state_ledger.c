@@ -258,7 +258,7 @@ static void finds_what_does_not_add_up(void **state)
     assert_true(adds_up(&w, why));
     spoil_counters(&w);
     assert_false(adds_up(&w, why));
-    assert_non_null(strstr(why, "0 payments are pending, of 0 and 0 cents"));
+    assert_non_null(strstr(why, "payments pending: found 0 (debits $0.00, credits $0.00)"));
     state_rig_release(&w.rig);
 }
 

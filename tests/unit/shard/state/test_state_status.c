@@ -211,7 +211,7 @@ static void advice_follows_the_status(void **state)
         {ACTION_REVERSE, "files cancel", {.state = TRANSFER_SEALED, .file.state = FILE_HOLD}},
         {ACTION_REVERSE, NULL, {.state = TRANSFER_CANCELLED}},
         {ACTION_REVERSE, "files requeue", {UPLOADED, .file.answer = FILE_ANSWER_REJECTED}},
-        {ACTION_REVERSE, "When it has", {UPLOADED, .file.answer = FILE_ANSWER_PENDED}},
+        {ACTION_REVERSE, "When the bank decides", {UPLOADED, .file.answer = FILE_ANSWER_PENDED}},
         {ACTION_REVERSE, "Ask the bank, and record", {UPLOADED, .file.answer = FILE_ANSWER_PARTLY}},
         {ACTION_REVERSE, "exceptions list", {UPLOADED, .has_return_exception = true}},
         {ACTION_REVERSE, "A restore", {.state = TRANSFER_HELD, .is_restored = true}},

@@ -172,7 +172,7 @@ static void test_a_file_system_that_flushes_no_directory(void **state)
     struct bank_request r = asked(BANK_PROBE, BANK_CLASS_UNKNOWN);
     assert_int_equal(r.answer, BANK_OK);
     assert_int_equal(r.found, BANK_CLASS_HOLD);
-    assert_non_null(strstr(r.text, "can't flush directories"));
+    assert_non_null(strstr(r.text, "cannot fsync directories"));
     assert_int_equal(asked(BANK_CREATE, BANK_CLASS_HOLD).answer, BANK_OK);
     assert_int_equal(asked(BANK_SYNC, BANK_CLASS_HOLD).answer, BANK_OK);
     assert_int_equal(asked(BANK_SYNC, BANK_CLASS_FULL).answer, BANK_DOUBT);

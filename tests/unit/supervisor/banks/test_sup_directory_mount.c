@@ -33,7 +33,7 @@ static void test_mounts(void **state)
     } rows[] = {
         {254, 1, BANK_CLASS_FULL, ""}, {0, 52, BANK_CLASS_FULL, "lookupcache=positive"},
         {0, 53, BANK_CLASS_FULL, ""},  {0, 54, BANK_CLASS_FULL, ""},
-        {0, 55, BANK_CLASS_FULL, ""},  {0, 56, BANK_CLASS_HOLD, "renames by copying"},
+        {0, 55, BANK_CLASS_FULL, ""},  {0, 56, BANK_CLASS_HOLD, "a rename is a copy"},
         {0, 5, BANK_CLASS_FULL, ""},   {0, 57, BANK_CLASS_FULL, ""}, /* A line that was cut off. */
         {0, 99, BANK_CLASS_FULL, ""},
     };

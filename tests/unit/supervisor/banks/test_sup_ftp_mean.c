@@ -224,16 +224,18 @@ static void test_tricks(void **state)
         const char *text;
     } rows[] = {
         {"a file", HONEST, BANK_CREATE, BANK_OK, ""},
-        {"only its size proves a file", CUTS_DATA, BANK_CREATE, BANK_DOUBT, "has 500 of 3000000 bytes"},
-        {"no secret in a text", REPEATS_SECRETS, BANK_STAT, BANK_FAILED, "refused user bank"},
-        {"a rename that may have happened", DIES_RENAMING, BANK_RENAME, BANK_DOUBT, "renaming into"},
-        {"a rename that was never asked for", DIES_BEFORE, BANK_RENAME, BANK_FAILED, "renaming into"},
-        {"a name that is listed is not absent", HIDES, BANK_STAT, BANK_DOUBT, "does not tell its size"},
-        {"a file that has grown", ADDS_LINE_ENDS, BANK_CREATE, BANK_DOUBT, "has 3000010 of 3000000 bytes"},
-        {"a listing without an end", LISTS_FOR_EVER, BANK_STAT, BANK_DOUBT, "listing /staging"},
+        {"only its size proves a file", CUTS_DATA, BANK_CREATE, BANK_DOUBT, "500 of 3000000 bytes"},
+        {"no secret in a text", REPEATS_SECRETS, BANK_STAT, BANK_FAILED, "rejected the login of user bank"},
+        {"a rename that may have happened", DIES_RENAMING, BANK_RENAME, BANK_DOUBT,
+         "cannot rename a file into"},
+        {"a rename that was never asked for", DIES_BEFORE, BANK_RENAME, BANK_FAILED,
+         "cannot rename a file into"},
+        {"a name that is listed is not absent", HIDES, BANK_STAT, BANK_DOUBT, "does not report its size"},
+        {"a file that has grown", ADDS_LINE_ENDS, BANK_CREATE, BANK_DOUBT, "3000010 of 3000000 bytes"},
+        {"a listing without an end", LISTS_FOR_EVER, BANK_STAT, BANK_DOUBT, "cannot list /staging"},
         {"a port where nobody listens", NAMES_A_DEAD_PORT, BANK_CREATE, BANK_FAILED, "Connection refused"},
         {"a file that nobody reads", STOPS_READING, BANK_CREATE, BANK_DOUBT,
-         "no answer within request_timeout"},
+         "no response within request_timeout"},
         {"a server that goes down", GOES_DOWN, BANK_STAT, BANK_DOUBT, "421 Going down"},
     };
     static const uint8_t data[3000000];

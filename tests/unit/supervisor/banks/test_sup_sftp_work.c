@@ -169,20 +169,20 @@ static void test_missing_directories(void **state)
     assert_int_equal(access(p.staging, F_OK), -1);
     /* Both gone: not mounted. What is made there would hide beneath the mount. */
     assert_int_equal(rmdir(p.drop), 0);
-    assert_text(asked(&s, &p, BANK_CREATE, BANK_STAGING, "T"), BANK_FAILED, "looking at drop_dir");
+    assert_text(asked(&s, &p, BANK_CREATE, BANK_STAGING, "T"), BANK_FAILED, "cannot access drop_dir");
     assert_int_equal(access(p.staging, F_OK), -1);
     assert_int_equal(mkdir(p.drop, 0700), 0);
     assert_int_equal(asked(&s, &p, BANK_CREATE, BANK_STAGING, "T").answer, BANK_OK);
     assert_int_equal(access(p.staging, F_OK), 0);
     assert_int_equal(rmdir(p.drop), 0);
-    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "looking at drop_dir");
+    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "cannot access drop_dir");
     assert_text(asked(&s, &p, BANK_STAT, BANK_DROP, "F"), BANK_FAILED, "drop_dir");
     assert_text(asked(&s, &p, BANK_RENAME, BANK_STAGING, "T"), BANK_FAILED, "drop_dir");
     assert_text(asked(&s, &p, BANK_SYNC, BANK_STAGING, "T"), BANK_DOUBT, "No such file");
     /* A file in its place is no directory either. */
     write_file(p.dir.path, "inbox", "x");
     assert_text(asked(&s, &p, BANK_STAT, BANK_DROP, "F"), BANK_FAILED, "drop_dir");
-    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "no directory");
+    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "not a directory");
     assert_int_equal(asked(&s, &p, BANK_STAT, BANK_STAGING, "T").answer, BANK_OK);
     server_end(&s);
     test_dir_remove(&p.dir);
@@ -208,7 +208,7 @@ static void test_a_drop_dir_that_goes(void **state)
         if (r.answer != BANK_OK && r.answer != BANK_FAILED) {
             fail_msg("at packet %u: %s \"%s\"", at, bank_answer_name(r.answer), r.text);
         }
-        was_flushing = was_flushing || strstr(r.text, "flushing drop_dir") != NULL;
+        was_flushing = was_flushing || strstr(r.text, "cannot fsync drop_dir") != NULL;
     } while (r.answer != BANK_OK);
     assert_true(was_flushing);
 }
@@ -225,14 +225,14 @@ static void test_places_that_cannot_be(void **state)
     assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "staging_dir is missing");
     (void)snprintf(path, sizeof path, "%s/gone/staging", p.dir.path);
     p.endpoint.staging_dir = span_str(path);
-    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "making staging_dir");
+    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "cannot create staging_dir");
     (void)snprintf(path, sizeof path, "%s/below", p.drop);
     p.endpoint.staging_dir = span_str(path);
-    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "lies inside it");
+    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "or inside it");
     (void)snprintf(path, sizeof path, "%s/link", p.dir.path); /* Names tell nothing. */
     p.endpoint.staging_dir = span_str(path);
     assert_int_equal(symlink(p.drop, path), 0);
-    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "is drop_dir");
+    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "is the same as drop_dir");
     server_end(&s);
     test_dir_remove(&p.dir);
 }
@@ -387,7 +387,7 @@ static void test_full_disk(void **state)
     int unmounted = umount(root);
     test_dir_remove(&p.dir);
     assert_true(made && unmounted == 0);
-    assert_text(two, BANK_FAILED, "two file systems");
+    assert_text(two, BANK_FAILED, "different file systems");
     assert_int_equal(r.answer, BANK_DOUBT);
     assert_int_equal(there.answer, BANK_ABSENT);
     assert_int_equal(fits.answer, BANK_OK);
@@ -540,7 +540,7 @@ static void test_two_step_rename_is_found(void **state)
     place_make(&p);
     server_start(&s);
     fault_set_bugs("v3-rename");
-    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "renaming in");
+    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "cannot rename a file in");
     fault_set_bugs("");
     assert_int_equal(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe").answer, BANK_OK);
     server_end(&s);

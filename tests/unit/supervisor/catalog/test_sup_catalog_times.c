@@ -36,13 +36,16 @@ static void each_key_has_its_level(void **state)
         const char *yaml, *part;
     } rows[] = {
         {BANK ORIGINATOR("") CALENDAR("ND: \"13:00\"") SHARD(""),
-         "calendar fed: exceptions of windows are of level 2"},
+         "calendar fed: window exceptions need format version 2"},
         {BANK ORIGINATOR("") PLAIN SHARD(", lead_days: {credit: 1}"),
-         "lead_days and max_ahead are of level 2"},
-        {BANK ORIGINATOR("") PLAIN SHARD(", max_ahead: 30d"), "lead_days and max_ahead are of level 2"},
-        {BANK ORIGINATOR(", sides: credit") PLAIN SHARD(""), "sec and sides of an originator are of level 2"},
-        {BANK ORIGINATOR("") PLAIN SHARD(", file_name: \"{sequence}\""), "are of level 2"},
-        {"rdfi_directory: {file: f}\n", "rdfi_directory: is of level 2"},
+         "lead_days and max_ahead are not available before format version 2"},
+        {BANK ORIGINATOR("") PLAIN SHARD(", max_ahead: 30d"),
+         "lead_days and max_ahead are not available before format version 2"},
+        {BANK ORIGINATOR(", sides: credit") PLAIN SHARD(""),
+         "sec and sides of an originator are not available before format version 2"},
+        {BANK ORIGINATOR("") PLAIN SHARD(", file_name: \"{sequence}\""),
+         "are not available before format version 2"},
+        {"rdfi_directory: {file: f}\n", "rdfi_directory needs format version 2"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -71,7 +74,7 @@ static void a_window_that_no_shard_has_is_told(void **state)
     assert_int_equal(plan.warnings_count, 1);
     assert_non_null(
         strstr(span_cstr(plan.warnings[0], text, sizeof text),
-               "calendar fed: exceptions: 2026-11-27: no shard with this calendar has a window SD1"));
+               "calendar fed: exceptions: 2026-11-27: no shard with this calendar has a window named SD1"));
     catalog_rig_free(r);
 }
 
@@ -84,7 +87,7 @@ static void new_templates_are_judged(void **state)
     assert_int_equal(
         catalog_rig_plan(r, BANK ORIGINATOR("") PLAIN SHARD(", file_name: \"{window}{sequence}\""), &plan),
         SG_INVALID);
-    assert_non_null(strstr(r->why, "shard 231380104: file_name: nobody could tell where {window} ends"));
+    assert_non_null(strstr(r->why, "shard 231380104: file_name: {window} runs into"));
     assert_non_null(strstr(r->why, "line "));
     catalog_rig_free(r);
 }
@@ -102,7 +105,7 @@ static void totals_are_not_called_as_files_are(void **state)
     raise_level(r);
     (void)snprintf(yaml, sizeof yaml, head, "1", ORIGINATOR("") PLAIN SHARD(", file_name: \"P{sequence}\""));
     assert_int_equal(catalog_rig_plan(r, yaml, &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "shard 231380104 and its endpoint bank: the totals of one file"));
+    assert_non_null(strstr(r->why, "shard 231380104, endpoint bank: a totals file could get the same name"));
     (void)snprintf(yaml, sizeof yaml, head, ".1", ORIGINATOR("") PLAIN SHARD(", file_name: \"P{sequence}\""));
     assert_int_equal(catalog_rig_plan(r, yaml, &plan), SG_OK);
     catalog_rig_free(r);
@@ -155,11 +158,11 @@ static void changes_that_affect_accepted_payments_warn(void **state)
         enum catalog_risk risk;
     } rows[] = {
         {SHARD(", hold: [acme]"), "acme is put on hold", CATALOG_RISK_MONEY},
-        {ORIGINATOR(", sides: credit"), "acme is limited", CATALOG_RISK_MONEY},
+        {ORIGINATOR(", sides: credit"), "acme gets stricter sides or sec", CATALOG_RISK_MONEY},
         {"originators:\n  acme: {company_name: ACME, company_id: \"2\"}\n", "new company_id",
          CATALOG_RISK_MONEY},
         {SHARD(", streams: {all: {upload: never}}"), "never be sent", CATALOG_RISK_STOPS},
-        {"calendars:\n  fed: {extra: [2026-11-27]}\n", "closes 2026-11-27", CATALOG_RISK_TIMES},
+        {"calendars:\n  fed: {extra: [2026-11-27]}\n", "windows on 2026-11-27", CATALOG_RISK_TIMES},
         {"shards:\n  \"231380104\": {endpoint: bank, destination_name: B, origin: \"121042882\", "
          "origin_name: A, "
          "originators: [acme], windows: {zone: UTC, calendar: fed}}\n",

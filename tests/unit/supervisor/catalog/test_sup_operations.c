@@ -222,12 +222,12 @@ static void what_would_harm_is_refused(void **state)
         {CONFIG("n1, n2, n3"), OPERATION_REMOVE, "n1", "", false, SG_REFUSED, "--force"},
         {CONFIG("n1, n2, n3"), OPERATION_REMOVE, "n1", "", true, SG_OK, ""},
         {CONFIG("n1, n2, n3, n4"), OPERATION_REMOVE, "n1", "", false, SG_OK, ""},
-        {CONFIG("n1, n2"), OPERATION_REMOVE, "n1", "", true, SG_REFUSED, "has 2 at least"},
-        {CONFIG("n1, n2, n3, n4, n5"), OPERATION_ADD, "", "n6", false, SG_REFUSED, "no more are allowed"},
+        {CONFIG("n1, n2"), OPERATION_REMOVE, "n1", "", true, SG_REFUSED, "the minimum is 2"},
+        {CONFIG("n1, n2, n3, n4, n5"), OPERATION_ADD, "", "n6", false, SG_REFUSED, "which is the limit"},
         {CONFIG("n1, n2, n3"), OPERATION_MOVE, "n1", "n9", false, SG_NOTFOUND, "there is no node n9"},
-        {CONFIG("n1, n2, n3"), OPERATION_MOVE, "n4", "n5", false, SG_INVALID, "holds no replica"},
+        {CONFIG("n1, n2, n3"), OPERATION_MOVE, "n4", "n5", false, SG_INVALID, "has no replica"},
         {CONFIG("n1, n2, n3"), OPERATION_MOVE, "n1", "n2", false, SG_INVALID, "already"},
-        {CONFIG("n1, n2"), OPERATION_REPLACE, "", "n1", false, SG_REFUSED, "can't go on without it"},
+        {CONFIG("n1, n2"), OPERATION_REPLACE, "", "n1", false, SG_REFUSED, "has no quorum without this node"},
         {CONFIG("n1, n2"), OPERATION_REPLACE, "", "n3", false, SG_OK, ""},
         {CONFIG("n1, n2, n3"), OPERATION_REPLACE, "", "n9", false, SG_NOTFOUND, "there is no node n9"},
     };
@@ -309,7 +309,7 @@ static void who_runs_is_not_replaced(void **state)
     for (size_t i = 0; i < 3; i++) {
         const char *const to[] = {"to", node_world_node(w, i)->self->name, NULL};
         node_check_refused(node_world_verb(w, 0, REQUEST_NODES_REPLACE, 0, to), SG_REFUSED,
-                           "runs with the data directory");
+                           "running with its current data directory");
     }
     node_world_free(w);
 }

@@ -1,4 +1,4 @@
-/* The command line of the tool: options, words, verbs, "did you mean". */
+/* The command line of the tool: options, words, verbs, "Did you mean". */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -68,17 +68,19 @@ static void bad_lines_are_refused(void **state)
         const char *line[ARGC_MAX];
         const char *why; /* Part of the sentence. */
     } rows[] = {
-        {"a slip names the option meant", {"--unhelthy", NULL}, "did you mean --unhealthy?"},
+        {"a slip names the option meant", {"--unhelthy", NULL}, "Did you mean --unhealthy?"},
         {"a cut name that two begin with", {"--fo", NULL}, "unknown option --fo"},
         {"nothing near is no guess", {"--zzzzzzzzzzzz", NULL}, "unknown option --zzzzzzzzzzzz"},
         {"an unknown letter", {"-x", NULL}, "unknown option -x"},
         {"a value is missing", {"--limit", NULL}, "--limit needs a value: --limit ROWS"},
         {"an empty value is none", {"--limit=", NULL}, "--limit needs a value"},
         {"a flag has no value", {"--reveal=yes", NULL}, "--reveal takes no value"},
-        {"twice is a contradiction", {"--limit", "1", "--limit", "2", NULL}, "--limit is given twice"},
-        {"an output nobody knows", {"-o", "xml", NULL}, "known are text, wide, json, jsonl and csv"},
-        {"a time without meaning", {"--timeout", "soon", NULL}, "write it like 500ms"},
-        {"no time at all", {"--timeout", "0s", NULL}, "write it like 500ms"},
+        {"twice is a contradiction",
+         {"--limit", "1", "--limit", "2", NULL},
+         "--limit is given more than once"},
+        {"an output nobody knows", {"-o", "xml", NULL}, "expected text, wide, json, jsonl or csv"},
+        {"a time without meaning", {"--timeout", "soon", NULL}, "a duration such as 500ms"},
+        {"no time at all", {"--timeout", "0s", NULL}, "a duration such as 500ms"},
     };
     (void)state;
     for (size_t i = 0; i < ROWS(rows); i++) {
@@ -175,11 +177,11 @@ static void other_verbs_are_explained(void **state)
         const char *words[3];
         const char *why;
     } rows[] = {
-        {"a slip in the first word", {"shrads", "list", NULL}, "did you mean 'shards list'?"},
-        {"a slip in the second word", {"files", "veirfy", NULL}, "did you mean 'files verify'?"},
-        {"a slip in a verb of one word", {"statsu", NULL, NULL}, "did you mean 'status'?"},
-        {"a family without its verb", {"leader", NULL, NULL}, "followed by one of: show, transfer"},
-        {"nothing like it", {"frobnicate", NULL, NULL}, "'shardgate help' lists them"},
+        {"a slip in the first word", {"shrads", "list", NULL}, "Did you mean 'shards list'?"},
+        {"a slip in the second word", {"files", "veirfy", NULL}, "Did you mean 'files verify'?"},
+        {"a slip in a verb of one word", {"statsu", NULL, NULL}, "Did you mean 'status'?"},
+        {"a family without its verb", {"leader", NULL, NULL}, "needs a subcommand: show, transfer"},
+        {"nothing like it", {"frobnicate", NULL, NULL}, "See 'shardgate help'"},
     };
     (void)state;
     for (size_t i = 0; i < ROWS(rows); i++) {

@@ -43,14 +43,14 @@ static void says_what_is_wrong(void **state)
     static const struct {
         const char *yaml, *part;
     } bad[] = {
-        {GPG("keys: k"), "gpg: encrypt_to and keys are needed"},
-        {GPG("encrypt_to: [" A "]"), "gpg: encrypt_to and keys are needed"},
+        {GPG("keys: k"), "gpg: encrypt_to and keys are required"},
+        {GPG("encrypt_to: [" A "]"), "gpg: encrypt_to and keys are required"},
         {GPG("encrypt_to: [], keys: k"), "encrypt_to"},
-        {GPG("encrypt_to: [bank@example.com], keys: k"), "named by its whole fingerprint"},
-        {GPG("encrypt_to: [F6DD8682B9B2CA46], keys: k"), "named by its whole fingerprint"},
-        {GPG("encrypt_to: [" A "0], keys: k"), "named by its whole fingerprint"},
-        {GPG("encrypt_to: [" A "], sign_with: acme, keys: k"), "named by its whole fingerprint"},
-        {GPG("encrypt_to: [" A "], passphrase: p, keys: k"), "belongs to the key of sign_with"},
+        {GPG("encrypt_to: [bank@example.com], keys: k"), "expected a full key fingerprint"},
+        {GPG("encrypt_to: [F6DD8682B9B2CA46], keys: k"), "expected a full key fingerprint"},
+        {GPG("encrypt_to: [" A "0], keys: k"), "expected a full key fingerprint"},
+        {GPG("encrypt_to: [" A "], sign_with: acme, keys: k"), "expected a full key fingerprint"},
+        {GPG("encrypt_to: [" A "], passphrase: p, keys: k"), "is allowed only with sign_with"},
         {GPG("encrypt_to: [" A "], keys: k, recipients: x"), "unknown key recipients"},
     };
     (void)state;
@@ -138,9 +138,10 @@ static void catalog_refuses_what_cannot_be_meant(void **state)
         const char *yaml, *part; /* NULL: taken. */
     } rows[] = {
         {full, NULL},
-        {GPG("encrypt_to: [" A ", " A "], keys: k"), "number 2 is there twice"},
-        {GPG("encrypt_to: [" A "], keys: ../k"), "named by their file in secrets_dir"},
-        {GPG("encrypt_to: [" A "], keys: k, sign_with: " B ", passphrase: /etc/p"), "named by their file"},
+        {GPG("encrypt_to: [" A ", " A "], keys: k"), "fingerprint 2 is a duplicate"},
+        {GPG("encrypt_to: [" A "], keys: ../k"), "must be the name of a file in secrets_dir"},
+        {GPG("encrypt_to: [" A "], keys: k, sign_with: " B ", passphrase: /etc/p"),
+         "must be the name of a file"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -149,7 +150,7 @@ static void catalog_refuses_what_cannot_be_meant(void **state)
         struct bytes encoded = BYTES_NONE;
         struct catalog_plan plan;
         assert_int_equal(catalog_rig_plan(r, rows[i].yaml, &plan), SG_INVALID);
-        assert_non_null(strstr(r->why, "gpg is of level 2"));
+        assert_non_null(strstr(r->why, "gpg needs format version 2"));
         level_settings_encode(&to, &encoded);
         struct catalog_change change = {.kind = CATALOG_LEVEL, .encoded = span_bytes(&encoded)};
         assert_int_equal(catalog_rig_apply(r, r->model->version, &change, 1), SG_OK);

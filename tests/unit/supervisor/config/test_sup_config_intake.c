@@ -54,10 +54,11 @@ static void refuses(void **state)
     static const struct {
         const char *intake, *part;
     } rows[] = {
-        {"intake: {dir: in, failed_dir: f}", "the key done_dir is missing"},
-        {"intake: {dir: in, done_dir: in, failed_dir: f}", "which are others"},
-        {"intake: {dir: in, done_dir: d, failed_dir: in}", "which are others"},
-        {"intake: {dir: in, done_dir: d, failed_dir: f, lenient: totals}", "totals can't be forgiven"},
+        {"intake: {dir: in, failed_dir: f}", "missing required key done_dir"},
+        {"intake: {dir: in, done_dir: in, failed_dir: f}", "must differ from done_dir and failed_dir"},
+        {"intake: {dir: in, done_dir: d, failed_dir: in}", "must differ from done_dir and failed_dir"},
+        {"intake: {dir: in, done_dir: d, failed_dir: f, lenient: totals}",
+         "totals is not a rule that can be relaxed"},
         {"intake: {dir: in, done_dir: d, failed_dir: f, every: 2s}", "every"},
         {"intake: {dir: in, done_dir: d, failed_dir: f, as: user/bob}", "one of the cluster's services"},
     };

@@ -114,14 +114,14 @@ static void test_sides_that_stop_half_way(void **state)
         uint32_t idle_ms;
         const char *why;
     } rows[] = {
-        {"says nothing", "", 0, 0, "does not answer"},
-        {"greets by half", HELLO, 5, 0, "does not answer"},
-        {"begins a length", HELLO "\0\0\0", 11, 0, "begun and not finished"},
+        {"says nothing", "", 0, 0, "did not respond"},
+        {"greets by half", HELLO, 5, 0, "did not respond"},
+        {"begins a length", HELLO "\0\0\0", 11, 0, "timed out waiting for the rest of a message"},
         {"begins a message",
          HELLO "\0\0\0\0\0\0\0\x40"
                "abc",
-         19, 0, "begun and not finished"},
-        {"greets, and asks nothing for ever", HELLO, 8, PATIENCE_MS, "nothing was asked"},
+         19, 0, "timed out waiting for the rest of a message"},
+        {"greets, and asks nothing for ever", HELLO, 8, PATIENCE_MS, "idle for too long"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct port p = {.answer_size = 0};
@@ -155,7 +155,7 @@ static void test_answers_that_nobody_takes(void **state)
     while (p.ended == 0) {
         (void)sched_yield();
     }
-    assert_non_null(strstr(p.why, "does not take"));
+    assert_non_null(strstr(p.why, "stopped reading"));
     assert_int_equal(close(fd), 0);
     port_close(&p);
 }
@@ -211,7 +211,7 @@ static void test_half_messages_have_a_common_limit(void **state)
     while (p.ended == 0) {
         (void)sched_yield();
     }
-    assert_non_null(strstr(p.why, "half received"));
+    assert_non_null(strstr(p.why, "partially received"));
     for (unsigned i = 0; i < SIDES; i++) { /* The other one goes on to its end. */
         (void)send(fds[i], part, 1000, MSG_NOSIGNAL);
     }

@@ -82,17 +82,17 @@ static void a_token_opens_until_it_is_revoked(void **state)
     (void)state;
     struct node_world *w = governed();
     token_make(&s, 1);
-    assert_all(w, s.who, "is not known here");
+    assert_all(w, s.who, "is unknown or was revoked");
     node_check_ok(create(w, &s, "service/pay", 1));
     node_check_ok(create(w, &s, "service/pay", 1)); /* A lost answer is asked for again. */
     node_world_advance(w, 1000);
     assert_all(w, s.who, NULL);
     node_world_as(w, s.who);
     node_check_refused(node_world_verb(w, 0, REQUEST_WINDOWS_CLOSE, ABA_A, NULL), SG_REFUSED,
-                       "service/pay may not do this: it needs the role operate");
+                       "service/pay is not authorized: the request needs the role operate");
     struct shown forged = s;
     forged.who[strlen(forged.who) - 1] ^= 1; /* The id is no secret. */
-    assert_all(w, forged.who, "is not known here");
+    assert_all(w, forged.who, "is unknown or was revoked");
     node_check_ok(name_verb(w, REQUEST_TOKENS_REVOKE, s.token.id));
     node_world_advance(w, 1000);
     assert_all(w, s.who, "was revoked");
@@ -107,8 +107,9 @@ static void a_token_ends_with_its_day(void **state)
     struct node_world *w = governed();
     token_make(&s, 2);
     node_check_refused(create(w, &s, "service/pay", -1), SG_INVALID, "in the future");
-    node_check_refused(create(w, &s, "service/pay", TOKEN_DAYS_MAX + 1), SG_INVALID, "at most");
-    node_check_refused(create(w, &s, "service/nobody", 1), SG_INVALID, "there is no service/nobody");
+    node_check_refused(create(w, &s, "service/pay", TOKEN_DAYS_MAX + 1), SG_INVALID, "within 825 days");
+    node_check_refused(create(w, &s, "service/nobody", 1), SG_INVALID,
+                       "its owner service/nobody does not exist");
     node_check_ok(create(w, &s, "service/pay", 0));
     node_world_advance(w, 1000);
     assert_all(w, s.who, NULL);
@@ -124,7 +125,7 @@ static void a_token_is_nobodys_without_users(void **state)
     (void)state;
     struct node_world *w = node_check_serving(1);
     token_make(&s, 3);
-    assert_all(w, s.who, "is not known here");
+    assert_all(w, s.who, "is unknown or was revoked");
     assert_all(w, "user/anybody", NULL);
     node_world_free(w);
 }
@@ -173,7 +174,7 @@ static void a_node_behind_is_no_back_door(void **state)
     node_world_as(w, "service/pay");
     node_check_ok(node_world_verb(w, behind, REQUEST_STATUS, 0, NULL)); /* It still knows him. */
     node_check_refused(node_world_verb(w, behind, REQUEST_SHARDS_SHOW, ABA_A, NULL), SG_REFUSED,
-                       "service/pay may not do this");
+                       "service/pay is not authorized");
     node_world_free(w);
 }
 
@@ -181,12 +182,13 @@ static void somebody_stays_who_can_let_others_in(void **state)
 {
     (void)state;
     struct node_world *w = governed();
-    node_check_refused(name_verb(w, REQUEST_USERS_DISABLE, "user/root"), SG_INVALID, "nobody would have");
-    node_check_refused(name_verb(w, REQUEST_USERS_REMOVE, "user/root"), SG_INVALID, "nobody would have");
+    node_check_refused(name_verb(w, REQUEST_USERS_DISABLE, "user/root"), SG_INVALID, "no one would have");
+    node_check_refused(name_verb(w, REQUEST_USERS_REMOVE, "user/root"), SG_INVALID, "no one would have");
     node_check_refused(name_verb(w, REQUEST_USERS_REMOVE, "user/ghost"), SG_NOTFOUND, "user/ghost");
     node_check_ok(name_verb(w, REQUEST_USERS_REMOVE, "user/conf"));
     node_check_ok(name_verb(w, REQUEST_USERS_REMOVE, "service/pay"));
-    node_check_refused(name_verb(w, REQUEST_USERS_REMOVE, "user/root"), SG_INVALID, "the last one");
+    node_check_refused(name_verb(w, REQUEST_USERS_REMOVE, "user/root"), SG_INVALID,
+                       "the last user or service");
     node_check_ok(apply(w, users)); /* On the version of the removals. */
     node_world_free(w);
 }

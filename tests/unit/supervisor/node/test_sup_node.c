@@ -89,7 +89,7 @@ static void the_store_says_that_it_has_a_journal(void **state)
     node_world_lose_journals(w, 1);
     assert_int_equal(node_world_start(w, 1), SG_CORRUPT);
     assert_true(
-        node_check_has(span_str(node_world_why(w)), "lane 0: the journal is missing, and with it votes"));
+        node_check_has(span_str(node_world_why(w)), "lane 0: the journal is missing. Votes and log entries"));
     node_world_free(w);
 }
 
@@ -430,7 +430,7 @@ static void refuses_a_foreign_directory(void **state)
     node_world_kill(w, 1);
     node_world_swap(w, 0, 1);
     assert_int_equal(node_world_start(w, 0), SG_REFUSED);
-    assert_non_null(strstr(node_world_why(w), "was made for test/n2/2"));
+    assert_non_null(strstr(node_world_why(w), "was created for test/n2/2"));
     node_world_swap(w, 0, 1);
     mem_kv_wipe(node_world_disk(w, 0, 1));
     assert_int_equal(node_world_start(w, 0), SG_REFUSED);
@@ -456,7 +456,7 @@ static void refuses_an_older_lane_of_its_own(void **state)
     assert_int_equal(kv_commit(&kv, txn), SG_OK);
     kv_close(&kv);
     assert_int_equal(node_world_start(w, 0), SG_REFUSED);
-    assert_non_null(strstr(node_world_why(w), "of another directory"));
+    assert_non_null(strstr(node_world_why(w), "from another data directory"));
     node_world_free(w);
 }
 

@@ -334,7 +334,7 @@ static void leaving_does_not_deny_what_was_passed_on(void **state)
     assert_int_equal(watch.count, 1);
     assert_true(node_world_leave(w, watch.from, 6000));
     assert_int_equal(node_world_answers(w, call), 1);
-    node_check_refused(node_world_answer(w, call), SG_UNKNOWN, "is going down");
+    node_check_refused(node_world_answer(w, call), SG_UNKNOWN, "is shutting down");
     node_world_set_filter(w, NULL, NULL);
     node_world_free(w);
 }

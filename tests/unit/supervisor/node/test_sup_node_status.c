@@ -20,7 +20,8 @@ static void status_without_a_quorum_is_short(void **state)
     const struct reply *r = node_world_verb(w, 0, REQUEST_STATUS, 0, NULL);
     node_check_ok(r);
     assert_true(node_check_has(r->json, "\"health\":\"degraded\""));
-    assert_true(node_check_has(r->json, "its shards go on with the other nodes: start shardgated there"));
+    assert_true(
+        node_check_has(r->json, "Its shards keep running on the other nodes. Start shardgated on it"));
     assert_true(node_check_has(r->json, "\"state\":\"down\",\"leaders\":null,\"replicas\":null"));
     r = node_world_verb(w, 0, REQUEST_SHARDS_SHOW, ABA_A, NULL);
     node_check_ok(r);
@@ -30,9 +31,10 @@ static void status_without_a_quorum_is_short(void **state)
     r = node_world_verb(w, 0, REQUEST_STATUS, 0, NULL);
     node_check_ok(r);
     assert_true(node_check_has(r->json, "\"health\":\"unavailable\""));
-    assert_true(node_check_has(r->json, "1 of 3 nodes are here and 2 are needed"));
-    assert_false(node_check_has(r->json, "go on with the other nodes"));
+    assert_true(node_check_has(r->json, "no quorum: 1 of 3 nodes up, 2 needed"));
+    assert_false(node_check_has(r->json, "keep running on the other nodes"));
     assert_false(node_check_has(r->json, "has no leader"));
+    assert_false(node_check_has(r->json, "has no known leader"));
     assert_true(node_check_has(r->json, "\"without_leader\":2"));
     node_world_free(w);
 }
@@ -57,8 +59,8 @@ static void quorum_loss(void **state)
         bool is_lost = ++killed == 2;
         const struct reply *r = node_world_verb(w, other, REQUEST_STATUS, 0, NULL);
         assert_int_equal(node_check_has(r->json, "\"without_leader\":1"), is_lost);
-        assert_int_equal(node_check_has(r->json, "has no majority of its nodes"), is_lost);
-        assert_int_equal(node_check_has(r->json, "go on with the other nodes"), !is_lost);
+        assert_int_equal(node_check_has(r->json, "the shard has no quorum"), is_lost);
+        assert_int_equal(node_check_has(r->json, "keep running on the other nodes"), !is_lost);
     }
     node_world_free(w);
 }
@@ -127,7 +129,7 @@ static void apply_is_whole_or_not_at_all(void **state)
                      before + CATALOG_CHANGES_MAX + 1);
     uint64_t version = node_world_node(w, 0)->model->version;
     const struct reply *r = apply_originators(w, "FABLE");
-    if (r->err != SG_TOOBIG || !node_check_has(r->text, "nothing was changed")) {
+    if (r->err != SG_TOOBIG || !node_check_has(r->text, "Nothing was changed")) {
         fail_msg("%d %.*s", (int)r->err, (int)r->text.n, (const char *)r->text.p);
     }
     node_world_advance(w, 500);
@@ -218,7 +220,7 @@ static void a_change_is_not_done_after_its_time(void **state)
     const struct reply *answer = node_world_answer(w, call);
     assert_non_null(answer);
     assert_string_equal(sg_err_name(answer->err), sg_err_name(SG_UNAVAILABLE));
-    assert_true(node_check_has(answer->text, "has no leader"));
+    assert_true(node_check_has(answer->text, "cannot reach a leader"));
     assert_int_equal(node_world_start(w, (leader + 1) % 3), SG_OK);
     assert_int_equal(node_world_start(w, (leader + 2) % 3), SG_OK);
     node_world_advance(w, 6000);

@@ -34,7 +34,7 @@ static void is_days_within_bounds(void **state)
     struct catalog_plan plan;
     (void)state;
     assert_int_equal(catalog_rig_plan(r, "retention: 100d\n", &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "retention: is of level 2 and the cluster stands at level 1"));
+    assert_non_null(strstr(r->why, "retention needs format version 2, but the cluster is at version 1"));
     raise_level(r);
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         struct bytes yaml = BYTES_NONE;
@@ -60,8 +60,8 @@ static void reaches_every_shard_and_warns(void **state)
         uint32_t days;
         const char *warning;
     } rows[] = {{"3000d", 3000, NULL},
-                {"2556d", 2556, "retention becomes 2556d and was 3000d"},
-                {"100d", 100, "within the hour, as soon as they are exported"},
+                {"2556d", 2556, "retention is shortened to 2556d from 3000d"},
+                {"100d", 100, "within the hour once they are archived"},
                 {"101d", 101, NULL}};
     struct catalog_rig *r = catalog_rig_new(3);
     struct catalog_plan plan;
@@ -104,7 +104,7 @@ static void assert_gone(const struct view_rig *s, json_t *o, const char *part)
 {
     assert_null(o);
     assert_string_equal(sg_err_name(s->view.err), sg_err_name(SG_CONFLICT));
-    if (strstr(s->view.why, part) == NULL || strstr(s->view.why, "after its retention") == NULL) {
+    if (strstr(s->view.why, part) == NULL || strstr(s->view.why, "its retention period") == NULL) {
         fail_msg("\"%s\" is not in \"%s\"", part, s->view.why);
     }
 }
@@ -138,12 +138,12 @@ static void tells_what_became_of_it(void **state)
     json_decref(o);
     expire(&s, EXPIRE_ROWS);
     assert_gone(&s, view_file(&s.view, span_str("1")),
-                "file 1 of shard 091000019 was removed from every replica");
+                "file 1 of shard 091000019 passed its retention period and was deleted from every replica");
     assert_gone(&s, view_file(&s.view, span_str("SD1-A-1.ach")), "file SD1-A-1.ach");
     assert_false(view_file_bytes(&s.view, span_str("1"), false, 0, &data));
     assert_gone(&s, NULL, "audit_dir");
     assert_gone(&s, view_transfer(&s.view, id), "not sent with file 1");
-    assert_gone(&s, view_trace(&s.view, span_str("extra")), "cancelled");
+    assert_gone(&s, view_trace(&s.view, span_str("extra")), "canceled");
     assert_null(view_transfer(&s.view, span_str("nope")));
     assert_string_equal(sg_err_name(s.view.err), sg_err_name(SG_NOTFOUND));
     s.view.err = SG_OK;

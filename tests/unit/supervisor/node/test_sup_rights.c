@@ -42,7 +42,7 @@ static struct node_world *governed(void)
 
 static bool is_refused(const struct reply *r)
 {
-    return r != NULL && r->err == SG_REFUSED && node_check_has(r->text, "it needs the role ");
+    return r != NULL && r->err == SG_REFUSED && node_check_has(r->text, "needs the role ");
 }
 
 static void each_verb_wants_its_role(void **state)
@@ -88,7 +88,8 @@ static void some_are_for_some_routing_numbers(void **state)
     struct node_world *w = governed();
     node_world_as(w, "user/one");
     node_check_ok(node_world_verb(w, 0, REQUEST_SHARDS_SHOW, ABA_A, NULL));
-    node_check_refused(node_world_verb(w, 0, REQUEST_SHARDS_SHOW, ABA_B, NULL), SG_REFUSED, "none of them");
+    node_check_refused(node_world_verb(w, 0, REQUEST_SHARDS_SHOW, ABA_B, NULL), SG_REFUSED,
+                       "is not one of them");
     node_check_refused(node_world_verb(w, 0, REQUEST_STATUS, 0, NULL), SG_REFUSED, "the whole cluster");
     node_check_refused(node_world_verb(w, 0, REQUEST_STATUS, ABA_A, NULL), SG_REFUSED, "the whole cluster");
     const struct reply *list = node_world_verb(w, 0, REQUEST_SHARDS_LIST, 0, NULL);
@@ -151,7 +152,8 @@ static void who_moves_his_replicas_sees_how_far_it_is(void **state)
     node_check_ok(node_world_verb(w, 0, REQUEST_OP_SHOW, ABA_A, show));
     node_check_ok(node_world_verb(w, 0, REQUEST_OP_SHOW, 0, show));
     node_world_as(w, NULL);
-    node_check_refused(node_world_verb(w, 0, REQUEST_OP_SHOW, ABA_B, show), SG_NOTFOUND, "no operation");
+    node_check_refused(node_world_verb(w, 0, REQUEST_OP_SHOW, ABA_B, show), SG_NOTFOUND,
+                       "not found. See 'shardgate op list'");
     node_world_free(w);
 }
 
@@ -185,18 +187,19 @@ static void somebody_stays_who_can_change_it(void **state)
     char why[300] = "";
     (void)state;
     assert_int_equal(catalog_check(LEVEL_USERS - 1, &all, NULL, 0, why, sizeof why), SG_INVALID);
-    assert_non_null(strstr(why, "of level 2"));
+    assert_non_null(strstr(why, "format version 2"));
     struct node_world *w = node_check_serving(1);
     node_check_refused(apply(w, "users: {a: {roles: [read]}}\n"), SG_INVALID,
-                       "nobody would have the role admin");
+                       "no one would have the admin role");
     node_check_refused(apply(w, "users: {a: {roles: [admin], routing_numbers: [\"231380104\"]}}\n"),
-                       SG_INVALID, "nobody would have the role admin");
-    node_check_refused(apply(w, "users: {a: {roles: [king]}}\n"), SG_INVALID, "king: submit, read");
+                       SG_INVALID, "no one would have the admin role");
+    node_check_refused(apply(w, "users: {a: {roles: [king]}}\n"), SG_INVALID,
+                       "unknown role king; expected submit, read");
     node_check_refused(apply(w, "users: {a: {roles: [admin], routing_numbers: [\"1\"]}}\n"), SG_INVALID,
                        "routing_numbers");
     node_check_ok(apply(w, "users: {a: {roles: [admin]}}\n"));
     node_check_refused(apply(w, "users: {a: {roles: [read]}}\n"), SG_INVALID,
-                       "nobody would have the role admin");
+                       "no one would have the admin role");
     node_world_free(w);
 }
 
@@ -218,7 +221,7 @@ static void a_limited_user_must_name_a_shard_except_for_filtered_lists(void **st
         const struct request request = {.kind = kind, .timeout_ms = 50};
         const struct reply *r = node_world_ask(w, 1, &request, 1000);
         assert_non_null(r);
-        bool is_let_in = !node_check_has(r->text, "some routing numbers only");
+        bool is_let_in = !node_check_has(r->text, "specific routing numbers only");
         if (kind != REQUEST_PING && is_let_in != is_filtered[kind]) {
             fail_msg("'%s' is %s: %.*s", request_kind_name(kind), is_let_in ? "allowed" : "refused",
                      (int)r->text.n, (const char *)r->text.p);

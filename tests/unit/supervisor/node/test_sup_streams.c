@@ -69,11 +69,11 @@ static void reads_what_it_prints(void **state)
 static const struct {
     const char *streams, *why;
 } refused[] = {
-    {"[a, b]", "streams: at most 8 names with their settings are expected"},
+    {"[a, b]", "streams: expected a map of at most 8 names to their settings"},
     {"{a: {match: {sides: debit}}}", "sides"},
     {"{a: {upload: no}}", "upload"},
-    {"{a: {match: {sec: []}}}", "sec: a stream that takes no class at all is left out"},
-    {"{a123456789b123456789c123456789d12: {}}", "streams: a name has at most 32 characters"},
+    {"{a: {match: {sec: []}}}", "sec: expected at least one SEC code. Remove the stream"},
+    {"{a123456789b123456789c123456789d12: {}}", "streams: a name can have at most 32 characters"},
 };
 
 static void refuses(void **state)

@@ -165,7 +165,7 @@ static void a_whole_cluster_goes_on_from_earlier_rows(void **state)
     assert_true(shows(&r, REQUEST_TRANSFERS_LIST, "\"id\":\"a\""));
     json_decref(plan);
     lose_all(&r);
-    node_check_refused(restore_world_ask(&r, "force"), SG_REFUSED, "knows no data directory");
+    node_check_refused(restore_world_ask(&r, "force"), SG_REFUSED, "matches no node of this cluster");
     restore_world_end(&r);
 }
 
@@ -177,11 +177,11 @@ static void a_shard_that_is_well_is_refused(void **state)
     (void)state;
     restore_world_begin(&r, 3, NULL);
     restore_world_take(&r, 0, NULL);
-    node_check_refused(restore_world_ask(&r, "force"), SG_REFUSED, "is not lost");
+    node_check_refused(restore_world_ask(&r, "force"), SG_REFUSED, "does not need a restore");
     size_t leader = restore_world_leader(&r);
     r.asked = (leader + 1) % 3;
     node_world_kill(r.w, leader); /* Whether the next one is elected already or not. */
-    node_check_refused(restore_world_ask(&r, "force"), SG_REFUSED, "is not lost");
+    node_check_refused(restore_world_ask(&r, "force"), SG_REFUSED, "does not need a restore");
     assert_true(restore_world_wants(&r, r.asked) < 0);
     restore_world_end(&r);
 }
@@ -200,9 +200,10 @@ static void another_clusters_backup_is_refused(void **state)
     feed_describe(r.feed, &a, args);
     args[FEED_ARGS] = (struct request_arg){span_str("reason"), span_str("x")};
     args[2].value = span_str("0123456789abcdef"); /* Of the same name, with other data directories. */
-    node_check_refused(node_world_ask(r.w, 0, &request, 10000), SG_REFUSED, "knows no data directory");
+    node_check_refused(node_world_ask(r.w, 0, &request, 10000), SG_REFUSED,
+                       "matches no node of this cluster");
     args[1].value = span_str("rehearsal");
-    node_check_refused(node_world_ask(r.w, 0, &request, 10000), SG_REFUSED, "is of cluster rehearsal");
+    node_check_refused(node_world_ask(r.w, 0, &request, 10000), SG_REFUSED, "belongs to cluster rehearsal");
     arena_release(&a);
     restore_world_end(&r);
 }
@@ -228,7 +229,7 @@ static void a_backup_under_a_retired_key_is_refused(void **state)
     node_world_advance(r.w, 15000);
     node_check_ok(node_world_verb(r.w, 0, REQUEST_KEYS_RETIRE, 0, first));
     lose_all(&r);
-    node_check_refused(restore_world_ask(&r, "force"), SG_REFUSED, "key 1, which was retired");
+    node_check_refused(restore_world_ask(&r, "force"), SG_REFUSED, "key 1, which has been retired");
     restore_world_end(&r);
     keyring_free(key);
 }
@@ -252,7 +253,7 @@ static void only_pieces_of_that_backup_are_taken(void **state)
     node_check_ok(restore_world_ask(&r, NULL));
     node_world_advance(r.w, 3000);
     r.feed = second;
-    node_check_refused(restore_world_give(&r, 1, 0), SG_INVALID, "no piece of the backup");
+    node_check_refused(restore_world_give(&r, 1, 0), SG_INVALID, "does not belong to the backup");
     node_check_refused(restore_world_ask(&r, NULL), SG_REFUSED, "another restore");
     assert_int_equal(restore_world_wants(&r, 1), 0);
     feed_free(first);
@@ -355,7 +356,7 @@ static void what_is_well_again_when_it_is_approved_stays(void **state)
     approve(&r);
     start(&r, 2);
     assert_true(shows(&r, REQUEST_TRANSFERS_LIST, "\"id\":\"later\""));
-    node_check_refused(ask_as(&r, "user/ann", "force"), SG_REFUSED, "is not lost");
+    node_check_refused(ask_as(&r, "user/ann", "force"), SG_REFUSED, "does not need a restore");
     restore_world_end(&r);
 }
 
@@ -457,7 +458,7 @@ static void what_nobody_goes_on_with_is_given_up(void **state)
     node_world_advance(r.w, 3000);
     struct mem_kv *disk = node_world_disk(r.w, 1, own_lanes_spread(ABA_A, LANES));
     mem_kv_set_free_bytes(disk, STORE_FREE_SPACE_MIN_BYTES);
-    node_check_refused(restore_world_give(&r, 1, 0), SG_REFUSED, "no room");
+    node_check_refused(restore_world_give(&r, 1, 0), SG_REFUSED, "does not have enough disk space");
     mem_kv_set_free_bytes(disk, 1ull << 40);
     node_check_ok(restore_world_give(&r, 1, 0));
     node_world_advance(r.w, RESTORE_IDLE_MS + 3000);
@@ -501,7 +502,7 @@ static void two_of_five_machines_are_lost(void **state)
     (void)snprintf(name, sizeof name, "n%zu", n[1] + 1); /* What anybody would try first. It can't end. */
     node_check_ok(
         node_world_verb(r.w, r.asked, REQUEST_NODES_REPLACE, 0, (const char *const[]){"to", name, NULL}));
-    node_check_refused(restore_world_ask(&r, NULL), SG_REFUSED, "has more of shard");
+    node_check_refused(restore_world_ask(&r, NULL), SG_REFUSED, "has newer data for shard");
     restore_world_take(&r, n[0], NULL);
     node_check_ok(restore_world_ask(&r, NULL));
     restore_world_feed(&r, n[3]);
@@ -534,7 +535,7 @@ static void a_silent_majority_needs_a_persons_word(void **state)
     lose_bank(&r, false);
     node_world_advance(r.w, 10000);
     restore_world_take(&r, n[0], NULL);
-    node_check_refused(restore_world_ask(&r, NULL), SG_REFUSED, "are a majority of shard");
+    node_check_refused(restore_world_ask(&r, NULL), SG_REFUSED, "form a quorum of shard");
     node_check_ok(restore_world_ask(&r, "force"));
     restore_world_feed(&r, n[0]);
     restore_world_feed(&r, n[3]);

@@ -82,7 +82,7 @@ static void several_nodes_tell_it_once(void **state)
     assert_row(list, 3, "121042882", "has no leader", 40, 0);
     assert_row(list, 4, "n3", "does not answer n1", 2, 1);
     const json_t *said = json_array_get(json_object_get(json_array_get(list, 4), "more"), 0);
-    assert_string_equal(json_string_value(json_object_get(said, "text")), "n2 says: does not answer n2");
+    assert_string_equal(json_string_value(json_object_get(said, "text")), "n2 reports: does not answer n2");
     json_decref(mine);
     json_decref(theirs);
     json_decref(list);

@@ -373,9 +373,9 @@ static void test_answers(void **state)
         const char *text;
     } answers[] = {
         {"/good", "good.key", true, ""},
-        {"/bad", "plain.key", false, "it answered with status 500"},
-        {"/elsewhere", "plain.key", false, "it answered with status 302"},
-        {"/good", "bad.key", false, "its secret is no base64 behind whsec_"},
+        {"/bad", "plain.key", false, "the receiver responded with HTTP status 500"},
+        {"/elsewhere", "plain.key", false, "the receiver responded with HTTP status 302"},
+        {"/good", "bad.key", false, "the secret is not valid base64 after whsec_"},
         {"/good", "none.key", false, "secret none.key in secrets_dir"},
         {"/good", "plain.key", true, ""},
         {"/gone", "plain.key", false, "Empty reply"},
@@ -427,7 +427,7 @@ static void test_a_turn_that_comes_too_late(void **state)
     p[POSTS_AT_ONCE].left_ms = LATE_MS;
     send_all(s, p, POSTS_AT_ONCE + 1);
     assert_false(p[POSTS_AT_ONCE].is_taken);
-    assert_non_null(strstr(p[POSTS_AT_ONCE].text, "busy with others"));
+    assert_non_null(strstr(p[POSTS_AT_ONCE].text, "waited too long behind other requests"));
 }
 
 static void test_only_where_it_is_allowed(void **state)
@@ -442,7 +442,7 @@ static void test_only_where_it_is_allowed(void **state)
     begin(s);
     send_all(s, &p, 1);
     assert_false(p.is_taken);
-    assert_non_null(strstr(p.text, "127.0.0.1, which is in none of the allowed_addresses"));
+    assert_non_null(strstr(p.text, "127.0.0.1 is not in this node's allowed_addresses"));
     assert_int_equal(s->receiver.connections, 0);
 }
 
