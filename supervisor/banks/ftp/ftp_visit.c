@@ -232,8 +232,8 @@ bool ftp_visit_store(struct ftp_visit *w, enum bank_place place, const char *nam
     if (size_bytes != data.n) {
         r->answer = BANK_DOUBT;
         (void)snprintf(r->text, sizeof r->text,
-                       "cannot write a file in %.80s: the server reported success but has only %llu of %zu "
-                       "bytes. The node retries automatically",
+                       "cannot write a file in %.80s: the server reported success but has %llu of %zu bytes. "
+                       "The node retries automatically",
                        ftp_visit_dir(w, place), (unsigned long long)size_bytes, data.n);
         take_away(w, place, name);
         return false;

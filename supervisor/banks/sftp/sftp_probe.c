@@ -149,8 +149,8 @@ static bool probe_flush(struct sftp_visit *w, const char *key, const char *dir)
         return true;
     }
     (void)snprintf(r->text, sizeof r->text,
-                   "cannot fsync %s %.60s (\"%.32s\"), so a power failure could undo an upload. Check that "
-                   "the user can read it and that the server can fsync directories",
+                   "cannot fsync %s %.60s (\"%.32s\"), so a power failure could undo an upload. Check read "
+                   "access and server support",
                    key, dir, w->s->text);
     if (status == SFTP_NO_SUCH_FILE || status == SFTP_BROKEN) {
         r->answer = BANK_FAILED;
