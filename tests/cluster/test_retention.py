@@ -75,8 +75,8 @@ def test_what_was_sent_goes_and_its_ids_stay():
         same(sorted(os.listdir(copied)), sorted(strangers), "what is left after the audit_retention")
         for node in c.nodes[1:]:
             same(len(copies(c, node)), 1, f"copies in the audit_dir of {node.name}")
-        again = {(row["outcome"], row["reason"].partition(": do not")[0]) for row in c.submit(paid)}
-        same(again, {("rejected", "too old: this id was accepted before and paid, in file 1")}, "what came again")
+        again = {(row["outcome"], row["reason"].partition(". Do not")[0]) for row in c.submit(paid)}
+        same(again, {("rejected", "too old: this ID was accepted before and paid, in file 1")}, "what came again")
         c.accept(transfers(A, 1))
         c.hashes_equal(A)
         same(len(bank.files()), 1, "files at the bank")
