@@ -195,3 +195,18 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="ShardgateReturnRate",alertstate="firing"}) or vector(0)', eval_time: 10m, exp_samples: [{value: 0}]}
       - {expr: 'count(ALERTS{alertname="ShardgateReturnRate",alertstate="firing"}) or vector(0)', eval_time: 16m, exp_samples: [{value: 1}]}
+  - name: ShardgateRejected has the dollars
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="rejected"}', values: '5x5'}
+      - {series: 'shardgate_open_item_cents{instance="n1",kind="rejected"}', values: '123400251028x5'}
+      - {series: 'shardgate_open_item_cents{instance="n2",kind="rejected"}', values: '0x5'}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ShardgateRejected
+        exp_alerts:
+          - exp_labels: {instance: n1, kind: rejected, severity: critical}
+            exp_annotations:
+              summary: "The bank rejected a file or some of its entries. Run: shardgate open-items list"
+              amount: "$1,234,002,510.28"
+              runbook: docs/runbooks/ShardgateRejected.md

@@ -61,13 +61,12 @@ def test_each_verb_wants_the_role_of_the_table():
             for kind, where, needed in table():
                 aba = A if where in ("VERB_REPLICA", "VERB_LEADER") else None
                 error, text = port.ask(number[kind], aba, timeout_ms=200)
-                refused = error == "refused" and "it needs the role" in text
+                refused = error == "refused" and "the request needs the role" in text
                 is_own = role == "submit" and kind in ("REQUEST_TRANSFERS_SHOW", "REQUEST_TRANSFERS_TRACE")
                 may = role in (needed, "admin") or kind == "REQUEST_PING" or is_own
                 if refused == may:
                     wrong.append(f"{role} {kind}: {error} {text}")
-                if refused and text != (f"service/{role} may not do this: it needs the role {needed}, "
-                                        "which an admin gives by 'shardgate apply'"):
+                if refused and text != (f"service/{role} is not authorized: the request needs the role {needed}. An admin can grant it with 'shardgate apply -f FILE'"):
                     wrong.append(f"{role} {kind} hears more than the role: {text}")
             port.close()
         same(wrong, [], "what the table does not say")
@@ -97,7 +96,7 @@ def test_a_token_opens_the_door_until_it_is_revoked():
         home = os.path.join(c.dir, "pki", "users", "pay")
         os.makedirs(home)
         made = c.run("tokens", "create", "service/pay", "--expires", "1d", "--out", os.path.join(home, "token"))
-        token_id = re.search(r"its id is (\w+)", made.stdout)[1]
+        token_id = re.search(r"Its ID is (\w+)", made.stdout)[1]
         addresses = ", ".join(n.client for n in c.nodes)
         with open(os.path.join(home, "config.yaml"), "w", encoding="ascii") as f:
             f.write(f"clusters:\n  {c.name}:\n    addresses: [{addresses}]\n    ca: ../../ca.pem\n    token: token\n")
@@ -105,7 +104,7 @@ def test_a_token_opens_the_door_until_it_is_revoked():
         c.accept(transfers(A, 3), user="pay")
         refused = c.cli("windows", "close", A, user="pay")
         same(refused.returncode, 4, "a program that pays closes a window")
-        check("service/pay may not do this: it needs the role operate" in refused.stderr, f"it hears {refused.stderr}")
+        check("service/pay is not authorized: the request needs the role operate" in refused.stderr, f"it hears {refused.stderr}")
         c.run("tokens", "revoke", token_id, "--timeout", "5s")
         until("it is refused", lambda: c.cli("status", user="pay").returncode == 4)
         os.chmod(os.path.join(home, "token"), 0o644)
@@ -128,8 +127,8 @@ def test_a_reader_who_submits_is_refused_and_hears_of_no_outage():
             json.dump(transfers(A, 3), f)
         refused = c.cli("transfers", "submit", path, user="reader")
         same(refused.returncode, 4, f"status: {refused.stderr}")
-        check("it needs the role submit" in refused.stdout + refused.stderr, f"it hears {refused.stdout}")
-        check("3 were refused" in refused.stderr and "submit them again" not in refused.stderr, refused.stderr)
+        check("the request needs the role submit" in refused.stdout + refused.stderr, f"it hears {refused.stdout}")
+        check("3 payments were refused" in refused.stderr and "Submit the same input again" not in refused.stderr, refused.stderr)
 
 
 def test_who_is_disabled_does_nothing_more():
@@ -149,7 +148,7 @@ def test_who_is_disabled_does_nothing_more():
 
 def waiting(c, done):
     """The id of the proposal that the verb became."""
-    check("nothing is changed yet" in done.stdout or "nothing is done yet" in done.stdout, f"it says {done.stdout}")
+    check("Nothing has changed yet" in done.stdout, f"it says {done.stdout}")
     return re.search(r"proposals approve ([\w-]+)", done.stdout)[1]
 
 
@@ -171,7 +170,7 @@ def test_two_persons_for_one_act():
         check("xmas" not in c.run("export").stdout, "one person has changed the configuration")
         own = c.cli("proposals", "approve", one)
         same(own.returncode, 4, "his own approval")
-        check("somebody else must approve" in own.stderr, f"he hears {own.stderr}")
+        check("someone else must approve" in own.stderr, f"he hears {own.stderr}")
         c.run("proposals", "approve", one, user="bob")
         check("xmas" in c.run("export").stdout, "what was approved is in force")
         # A machine that would get the payments.
@@ -292,7 +291,7 @@ def test_lists_are_filtered_for_a_limited_user():
         same(rows("nodes list", "nodes", "replicas"), {None}, "the number of replicas on each node")
         c.run("op", "show", moves[A], user="dave")
         c.run("op", "show", moves[B], user="dave", status=1)
-        check("this is about the whole cluster" in c.run("status", user="dave", status=4).stderr, "the reason for refusing status")
+        check("this request is about the whole cluster" in c.run("status", user="dave", status=4).stderr, "the reason for refusing status")
         # Naming the user's own routing number opens nothing else.
         number = kinds(ROOT)
         port = Port(c.nodes[0], tls=stranger(c))
@@ -325,7 +324,7 @@ def test_one_admin_takes_access_away_and_two_give_it():
         check(c.cli("proposals", "approve", earlier, user="bob").returncode != 0, "an older proposal enabled the service again")
         # The rule cannot be made to lapse.
         for verb in ("disable", "remove"):
-            check("nobody could approve" in c.run("users", verb, "bob", status=1).stderr, f"{verb} the second of two admins")
+            check("no one could approve" in c.run("users", verb, "bob", status=1).stderr, f"{verb} the second of two admins")
         back = waiting(c, c.run("users", "add", "carol", "--roles", "admin"))
         c.run("status", user="carol", status=4)
         c.run("proposals", "approve", back, user="bob")
@@ -364,13 +363,13 @@ def test_files_of_a_directory_are_paid_with_the_rights_of_a_service():
             with open(os.path.join(c.dir, path), "w", encoding="utf-8") as f:
                 f.write(content)
         c.run("ach", "build", "payments.json", "--config", "cluster.yaml", "--shard", A, "--out", "in")
-        told = until("it waits", lambda: next((t for t in c.troubles() if "may not do this" in t["text"]), None))
-        check("service/payroll may not do this: it needs the role submit" in told["text"], f"status says {told}")
+        told = until("it waits", lambda: next((t for t in c.troubles() if "is not authorized" in t["text"]), None))
+        check("service/payroll is not authorized: the request needs the role submit" in told["text"], f"status says {told}")
         same(os.listdir(os.path.join(c.dir, "done")), [], "files taken")
         c.run("services", "add", "payroll", "--roles", "submit", "--routing-numbers", A)
         until("it is taken", lambda: os.listdir(os.path.join(c.dir, "done")))
         same(c.ask("shards", "show", A)["pending"]["entries"], 3, "its payments")
-        until("nothing waits", lambda: not any("taken in" in t["text"] for t in c.troubles()))
+        until("nothing waits", lambda: not any("waiting for intake" in t["text"] for t in c.troubles()))
 
 
 if __name__ == "__main__":

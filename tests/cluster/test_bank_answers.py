@@ -210,7 +210,7 @@ def test_bulk_decisions():
         c.accept(held)
         c.run("transfers", "mark-paid", A, held[0]["id"], "--reason", "paid by wire")
         again = c.submit([held[0]])
-        check("paid outside" in str(again) and "id of its own" not in str(again), f"the advice for a replay: {again}")
+        check("paid outside" in str(again) and "its own ID" not in str(again), f"the advice for a replay: {again}")
         for options, count in ((["--restored"], 0), (["--originator", "nobody"], 0), (["--dry-run"], 449), ([], 449), ([], 0)):
             answer = c.ask("transfers", "release", A, "--all", "--reason", "reviewed", *options)
             same(answer["payments"]["entries"], count, f"released with {options}")
@@ -226,7 +226,7 @@ def test_rejected_files_and_batches():
         same([shown["answer"], shown["answer_reason"]], ["rejected", "FC104-INCOMPLETE BLOCKING ON FILE"], "the operator's answer")
         until("status tells of it", lambda: d.kinds() == ["rejected"])
         d.put(f"{first.name};1;REJECTED\n{first.name};;REJECTED\n".encode())
-        check("which batch is meant" in d.alerts()[-1], f"a line without its batch: {d.alerts()}")
+        check("does not identify a batch" in d.alerts()[-1], f"a line without its batch: {d.alerts()}")
         c.run("files", "requeue", 1, "--shard", A)  # It is rejected as a whole, as before.
         c.wait_untroubled()  # A person has acted.
 
@@ -238,8 +238,8 @@ def test_rejected_files_and_batches():
         c.run("files", "requeue", 2, "--shard", A, "--entries", second.entries[1].id)
         for text in ("4;REJECTED\n", "2;REJECTED\n"):
             d.put(f"{second.name};{text}".encode())
-        same([text.partition(":")[0] for text in d.alerts() if "REJECTED" in text and "accepted" in text],
-             [f"the bank has not accepted {which} payments of this file" for which in ("all", "further")], "each batch once")
+        same([text.partition(":")[0] for text in d.alerts() if "REJECTED" in text and "payments of this file" in text],
+             [f"the bank rejected {which} payments of this file" for which in ("some", "more")], "each batch once")
 
 
 def test_batches_of_two_files_in_one_answer():
@@ -258,13 +258,13 @@ def test_files_that_fail_or_change():
         with open(path, "wb") as f:
             f.truncate(300 << 20)
         until("status tells of it", lambda: d.kinds() == ["inbound"])
-        check("can't be taken" in d.alerts()[0], f"an alert: {d.alerts()}")
+        check("cannot process inbound file" in d.alerts()[0], f"an alert: {d.alerts()}")
         for count, text in ((2, "one\n"), (3, "another one\n")):
             with open(path, "w", encoding="ascii") as f:
                 f.write(text)
             until("it is fetched", lambda n=count: [f["state"] for f in d.inbound()] == ["done"] * (n - 1) + ["failed"])
         until("the bank has mended it", lambda: "inbound" not in d.kinds())
-        check("other bytes under this name" in d.alerts()[-1], f"an alert: {d.alerts()}")
+        check("reused this file name for different content" in d.alerts()[-1], f"an alert: {d.alerts()}")
 
 
 def test_every_code_of_every_account():
@@ -329,7 +329,7 @@ def test_trace_numbers_that_are_kept():
         ids = [[r["id"] for r in c.ask("transfers", "submit", "-", given=text)["results"]] for text in texts]
         again = companys(now + datetime.timedelta(minutes=2), 1, one[3:5]).replace(f"0{A[:8]}0000002\n", f"0{A[:8]}0000001\n")
         refused = c.run("transfers", "submit", "-", "-o", "json", given=again, status=1)
-        check("ascend through the whole file" in refused.stdout, f"numbers that begin anew: {refused}")
+        check("must ascend through the file" in refused.stdout, f"numbers that begin anew: {refused}")
         c.run("transfers", "submit", "-", "--lenient", "trace-number", given=again)
         for gap in (1, 700):
             c.run("transfers", "cancel", ids[0][gap], "--shard", A)
@@ -398,7 +398,7 @@ def test_what_is_in_doubt_and_what_is_not_ours():
         prenote, debit, credit = transfer(A, prenote=True, amount=0), transfer(A, side="debit"), transfer(A)
         live = transfer(A, account=prenote["account"])
         results = c.submit([prenote, live])
-        check("waits for the days of prenote" in results[1]["reason"], f"by the setting: {results}")
+        check("is sent after the waiting period of prenote" in results[1]["reason"], f"by the setting: {results}")
         sent = d.send([debit, credit])
         ids = [e.id for e in sent.entries]
         same(sorted(ids), sorted(t["id"] for t in (prenote, debit, credit)), "the prenote goes, and its payment waits")
@@ -413,7 +413,7 @@ def test_what_is_in_doubt_and_what_is_not_ours():
         foreign = returned(sent.data, [(ids.index(credit["id"]), "R03", "", None)]).replace(f"799R03{A[:8]}".encode(), b"799R0399999999")
         d.put(foreign)
         same([c.ask("returns", "show", A, 2)[key] for key in ("fault", "transfer")], ["unknown_trace", None], "another bank's number")
-        check("no payment here" in c.run("returns", "dishonor", A, 2, "--as", "R61", status=1).stderr, "it is not ours to send back")
+        check("its trace number matches no payment" in c.run("returns", "dishonor", A, 2, "--as", "R61", status=1).stderr, "it is not ours to send back")
 
         d.put(returned(sent.data, [(ids.index(credit["id"]), "C01", "4410024", None)]))
         c.run("transfers", "correct", A, credit["id"], "next", "--amount", "12.50")

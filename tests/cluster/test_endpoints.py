@@ -36,7 +36,7 @@ def test_endpoints():
         # The drop directory is away: the probe says so, for each node, and it is remembered.
         os.rename(bank.inbox, bank.inbox + ".away")
         failed = c.run("endpoints", "probe", name, status=1)
-        check("No such file" in failed.stdout and "not every node" in failed.stderr, failed.stdout + failed.stderr)
+        check("No such file" in failed.stdout and "some nodes cannot use" in failed.stderr, failed.stdout + failed.stderr)
         os.rename(bank.inbox + ".away", bank.inbox)
         shown = c.ask("endpoints", "show", name)
         for row in nodes_of(shown).values():
@@ -51,10 +51,10 @@ def test_endpoints():
         away.kill()
         rows = nodes_of(c.ask("endpoints", "show", name, to=[c.nodes[0]]))
         same(rows[away.name]["reachable"], None, f"{rows}")
-        check("does not answer" in rows[away.name]["why"], f"{rows}")
+        check("is unreachable" in rows[away.name]["why"], f"{rows}")
 
         unknown = c.run("endpoints", "show", "bank-x", status=1, to=[c.nodes[0]])
-        check("there is no endpoint bank-x" in unknown.stderr, unknown.stderr)
+        check("endpoint bank-x not found" in unknown.stderr, unknown.stderr)
         c.accept(transfers(A, 1), to=[c.nodes[0]])
 
 
@@ -89,7 +89,7 @@ def test_every_replica_tries_before_the_cut_off():
         same([(row["subject"], row["count"]) for row in rows], [("bank-" + A, len(c.nodes))], f"one cause, one row: {rows}")
         for node in c.nodes:
             signs = [rows[0], *rows[0]["more"]]
-            check(any(row["text"].startswith(node.name + " could not use it") for row in signs), f"{node.name}: {rows}")
+            check(any(row["text"].startswith(node.name + " cannot use ") for row in signs), f"{node.name}: {rows}")
         os.rename(bank.inbox + ".away", bank.inbox)
         c.run("endpoints", "probe", "bank-" + A)
         same([row for row in c.ask("status")["attention"] if row["kind"] == "endpoint"], [], "it is back")

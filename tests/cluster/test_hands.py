@@ -105,7 +105,7 @@ def test_shards_are_listed_page_by_page():
         led = [row["routing_number"] for row in whole["shards"] if row["leader"] == leader]
         for node in c.nodes:
             same(pages_of_shards(c, 1, "--node", leader, to=[node]), cut(led, 1), f"what {leader} leads, by {node.name}")
-        same(c.run("shards", "list", "--limit", 2).stderr, f"there are more: --from {numbers[1]}\n", "what a person is told")
+        same(c.run("shards", "list", "--limit", 2).stderr, f"there are more shards. Continue with --from {numbers[1]}\n", "what a person is told")
         c.nodes[0].kill()
         source = ("--data-dir", c.nodes[0].dir)
         stored = [row["routing_number"] for row in c.ask("shards", "list", *source)["shards"]]
@@ -147,7 +147,7 @@ def test_no_cluster_view():
         until("it knows", lambda: c.ask("status", to=[left])["health"] == "unavailable")
         status = c.ask("status", to=[left])
         check(len(status["attention"]) <= 3, f"rows without a quorum: {status['attention']}")
-        check(any("2 are needed" in a["text"] for a in status["attention"]), f"{status['attention']}")
+        check(any("2 needed" in a["text"] for a in status["attention"]), f"{status['attention']}")
         check(all("'shardgate " in a["text"] for a in status["attention"]), f"no command in {status['attention']}")
 
 

@@ -115,7 +115,7 @@ def test_nothing_in_clear_on_any_disk():
         shown = c.ask(*offline, "--key-file", c.settings["key_file"])
         same((shown["account"], shown["metadata"]), (one["account"], one["metadata"]), "with the key")
         wrong = c.cli(*offline, "--key-file", make_key(c, "other.key"))
-        check("this is not the key-encryption key" in wrong.stderr, f"another key is told: {wrong.stderr}")
+        check("is not the key-encryption key" in wrong.stderr, f"another key is told: {wrong.stderr}")
 
 
 def test_keys_change_under_load():
@@ -142,7 +142,7 @@ def test_keys_change_under_load():
                 same(result["outcome"], "folded", f"{result}, whatever its key was")
         wait_key(c, 3)
         refused = c.run("keys", "retire", 3, status=4)
-        check("is in use" in refused.stderr, f"the newest stays: {refused.stderr}")
+        check("it is the current key" in refused.stderr, f"the newest stays: {refused.stderr}")
         for key in (1, 2, 2):
             c.run("keys", "retire", key)
         for node in c.nodes:

@@ -175,7 +175,7 @@ def upgrade(c, old, banks):
     found = c.ask("upgrade", "status", **upgraded(c))
     same(found["level"], old.level, "the level with one of three nodes upgraded")
     same(found["state"], "waits", "the state with one of three nodes upgraded")
-    until("it waits for the other nodes", lambda: "upgrade it first" in c.ask("upgrade", "status", **upgraded(c))["waits_for"])
+    until("it waits for the other nodes", lambda: "Upgrade it first" in c.ask("upgrade", "status", **upgraded(c))["waits_for"])
     c.run("upgrade", "finalize", status=4, **upgraded(c))
     check(f"runs version {old.version}" in c.cli("status", **upgraded(c)).stdout, "status reports the older version")
     events = c.ask("events", A, "--tail", 3, programs=BIN, to=[n2])["events"]

@@ -323,10 +323,9 @@ static void call_try_shared(struct call *c)
     } else if (g.is_ready) {
         c->verb->run(c, NULL);
     } else if (guide != 0 && !is_known_to(c, guide)) {
-        call_fail(
-            c, SG_REFUSED,
-            "node %s leads %s, but runs an older version that does not support '%s'. Upgrade that node first",
-            n->founders[guide - 1].name, g.name, call_name(c));
+        call_fail(c, SG_REFUSED,
+                  "node %s leads %s, but runs an older version that does not support '%s'. Upgrade it first",
+                  n->founders[guide - 1].name, g.name, call_name(c));
     } else if (guide != 0) {
         forward(c, guide);
     } else {

@@ -155,19 +155,19 @@ static void test_slips_and_faults(void **state)
         {"a line with 95 characters",
          "101                                                                        "
          "                   x\n9000000\n",
-         "line 1, column 95: more than 94"},
+         "line 1, column 95: the record is longer than 94"},
         {"nines where the file control should be",
          "101 \n99999999999999999999999999999999999999999999999999999999999999999999999999999999999999999"
          "99999\n",
-         "line 2, column 1: filler"},
-        {"short nines", "101 \n99\n9000000\n", "line 2, column 1: filler"},
+         "line 2, column 1: a filler record"},
+        {"short nines", "101 \n99\n9000000\n", "line 2, column 1: a filler record"},
         {"filler that is too long",
          "101 \n9000000\n9999999999999999999999999999999999999999999999999999999999999999999999999999"
          "9999999999999999999\n",
          "line 3, column 95"},
         {"an addenda type has its column", "101 \n" BATCH_HEADER "710\n", "line 3, column 2"},
         {"a number has its column", "101 \n9ABC\n", "line 2, column 2"},
-        {"a tab", "101\t\n9000000\n", "line 1, column 4: a control"},
+        {"a tab", "101\t\n9000000\n", "line 1, column 4: the record contains a control"},
         {"an entry outside of a batch", "101 \n622\n", "line 2"},
         {"an addenda outside of a batch", "101 \n705\n", "line 2"},
         {"an addenda without an entry", "101 \n" BATCH_HEADER "705\n", "line 3"},
@@ -176,8 +176,8 @@ static void test_slips_and_faults(void **state)
         {"the file ends within a batch", "101 \n" BATCH_HEADER "9000\n", "line 3"},
         {"a batch within a batch", "101 \n" BATCH_HEADER "5200\n", "line 3"},
         {"an ADV batch", "101 \n" ADV_HEADER "", "ADV"},
-        {"a number of letters", "101 \n9ABC\n", "a field of digits (batches)"},
-        {"a number that is half blank", "101 \n9 0001\n", "a field of digits (batches)"},
+        {"a number of letters", "101 \n9ABC\n", "a numeric field contains a non-digit (batches)"},
+        {"a number that is half blank", "101 \n9 0001\n", "a numeric field contains a non-digit (batches)"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         char why[200];

@@ -78,9 +78,9 @@ static void names_it(void **state)
     } rows[] = {
         {"{file_name}.ctl", "F-A.ach.ctl", NULL},
         {"C{date:%y%j}{modifier}", "C26327A", NULL},
-        {"totals", NULL, "would come twice"},
-        {"{file_name}", NULL, "must not be the file's own name"},
-        {"{file_name} x", NULL, "totals_file.name: a name has no character 0x20"},
+        {"totals", NULL, "names would repeat"},
+        {"{file_name}", NULL, "must differ from the name of the ACH file"},
+        {"{file_name} x", NULL, "totals_file.name: a name cannot contain the character 0x20"},
         {"{file_name}.{entries}", NULL, "unknown placeholder {entries}"},
     };
     struct span line = span_str("x");

@@ -58,17 +58,17 @@ static void changes_are_used(void **state)
                 {{.code = "C06", .text = "77-0092             32"}, "77-0092", NULL, ACCOUNT_SAVINGS}};
     static const struct {
         const char *code, *first, *second;
-    } back[] = {{"R03", "", "was made anew already"},
-                {"R01", "try it again with retries", "try it again with retries"},
+    } back[] = {{"R03", "", "was already replaced"},
+                {"R01", "Retry it with the field retries", "Retry it with the field retries"},
                 {"R10", "must authorize a new payment first", "must authorize a new payment first"}};
     struct transfer t;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct returned_world w;
         const struct transfer sample = ach_sample_transfer(0);
         returned_open(&w);
-        assert_says(correct(&w, "n0", 100, &t), "the bank has asked for no change");
+        assert_says(correct(&w, "n0", 100, &t), "the bank has sent no NOC");
         returned_answer(&w, &rows[i].change, 1, RETURNED_SETTLED, BANK_SLIP_NONE);
-        assert_says(correct(&w, "n1", 0, &t), "say what the next one is to have");
+        assert_says(correct(&w, "n1", 0, &t), "give the amount of the next payment");
         assert_says(correct(&w, "n1", 100, &t), "");
         assert_true(rows[i].account == NULL ? span_eq(t.account, sample.account)
                                             : span_is(t.account, rows[i].account));

@@ -192,11 +192,11 @@ static void what_can_not_be_sent_back(void **state)
         uint64_t item;
         const char *code, *text, *why;
     } rows[] = {
-        {"no such item", 9, "R68", "", "this is no return"},
-        {"a reason of the receiving bank", 1, "R03", "", "as: one of R61"},
-        {"a contest is the receiving bank's", 1, "R73", "", "as: one of R61"},
-        {"which fields?", 1, "R69", "", "reason: R69 says which"},
-        {"more than fits", 1, "R70", "we have never asked for it", "reason: it goes to"},
+        {"no such item", 9, "R68", "", "this item is not a return"},
+        {"a reason of the receiving bank", 1, "R03", "", "as: expected R61"},
+        {"a contest is the receiving bank's", 1, "R73", "", "as: expected R61"},
+        {"which fields?", 1, "R69", "", "reason: R69 needs Nacha's codes"},
+        {"more than fits", 1, "R70", "we have never asked for it", "reason: must be at most 21"},
     };
     struct world w;
     struct transfer t;
@@ -422,13 +422,13 @@ static void what_can_not_be_contested(void **state)
         int settled;
         const char *why;
     } rows[] = {
-        {"a return is dishonored", 1, "R72", 0, "this is no dishonor"},
-        {"a reason of the originating bank", 3, "R68", 0, "as: one of R71"},
+        {"a return is dishonored", 1, "R72", 0, "this item is not a dishonor"},
+        {"a reason of the originating bank", 3, "R68", 0, "as: expected R71"},
         {"nothing here could correct the return", 3, "R74", 0, "as: R74"},
-        {"in time: when?", 3, "R73", 0, "date: R73"},
-        {"days that have no place", 3, "R72", 19, "date: R73"},
-        {"returned before it settled", 3, "R73", -19, "date: first"},
-        {"returned after it was dishonored", 3, "R73", 25, "date: first"},
+        {"in time: when?", 3, "R73", 0, "date: required for R73"},
+        {"days that have no place", 3, "R72", 19, "date: required for R73"},
+        {"returned before it settled", 3, "R73", -19, "date: the return date must be between"},
+        {"returned after it was dishonored", 3, "R73", 25, "date: the return date must be between"},
     };
     struct world w;
     struct transfer t;
@@ -445,7 +445,7 @@ static void what_can_not_be_contested(void **state)
     assert_non_null(strstr(why, "returns contest"));
     open_dishonored(&w, "021000021", "\n");
     assert_int_equal(contest(&w, 4, "R72", 0, &t, why), SG_INVALID);
-    assert_non_null(strstr(why, "another bank"));
+    assert_non_null(strstr(why, "a different bank"));
     close_world(&w);
 }
 

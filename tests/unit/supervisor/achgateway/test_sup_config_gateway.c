@@ -67,17 +67,17 @@ static void refuses(void **state)
     static const struct {
         const char *keys, *part;
     } rows[] = {
-        {"compat: achgateway", "the key http is needed"},
+        {"compat: achgateway", "requires the http setting"},
         {"http: 127.0.0.1:7480\ncompat: other", "one of achgateway"},
-        {"achgateway: {}", "with 'compat: achgateway' only"},
+        {"achgateway: {}", "requires 'compat: achgateway'"},
         {HTTP "achgateway: {shard: {}}", "shard"},
-        {HTTP "achgateway: {shards: {a/b: {routing_number: \"231380104\"}}}", "a name has 1 to"},
+        {HTTP "achgateway: {shards: {a/b: {routing_number: \"231380104\"}}}", "a name must be 1 to"},
         {HTTP "achgateway: {shards: {a: {routing_number: \"231380105\"}}}", "check digit"},
-        {HTTP "achgateway: {shards: {a: {}}}", "the key routing_number is missing"},
-        {HTTP "achgateway: {mappings: {k: a}}", "there is no a among its shards"},
-        {HTTP "achgateway: {default: a}", "there is no a among its shards"},
-        {HTTP "achgateway: {mappings: {\"k?\": a}}", "a shard key has 1 to"},
-        {HTTP "achgateway: {lenient: totals}", "totals can't be forgiven"},
+        {HTTP "achgateway: {shards: {a: {}}}", "missing required key routing_number"},
+        {HTTP "achgateway: {mappings: {k: a}}", "a is not listed under shards"},
+        {HTTP "achgateway: {default: a}", "a is not listed under shards"},
+        {HTTP "achgateway: {mappings: {\"k?\": a}}", "a shard key must be 1 to"},
+        {HTTP "achgateway: {lenient: totals}", "totals is not a rule that can be relaxed"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

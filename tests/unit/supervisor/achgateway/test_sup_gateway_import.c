@@ -94,14 +94,14 @@ static void test_the_cluster(void **state)
     import(&i);
     assert_int_equal(parse(&i, &a, &c, why), SG_INVALID);
     assert_non_null(strstr(why, "company_name"));
-    fill(&i.cluster, "FILL IN: what", "1234567890");
+    fill(&i.cluster, "FILL IN: the value", "1234567890");
     assert_int_equal(parse(&i, &a, &c, why), SG_INVALID);
     fill(&i.cluster, "FILL IN: routing number of SD-live", "231380104");
     fill(&i.cluster, "FILL IN: routing number of other", "091000019");
     if (parse(&i, &a, &c, why) != SG_OK) {
         fail_msg("%s\n%s", why, (const char *)i.cluster.p);
     }
-    assert_non_null(strstr((const char *)i.cluster.p, "{date:%Y%m%d}-{date:%H%M}.ach\" # put {sequence} in"));
+    assert_non_null(strstr((const char *)i.cluster.p, "{date:%Y%m%d}-{date:%H%M}.ach\" # add {sequence}:"));
     assert_int_equal(c.endpoints_count, 2);
     assert_int_equal(c.shards_count, 2);
     assert_int_equal(c.hooks_count, 1);

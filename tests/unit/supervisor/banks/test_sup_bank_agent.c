@@ -264,7 +264,7 @@ static void test_cancel_answers_what_waits(void **state)
     assert_int_equal(count_done(mine, BANK_DIRECTORY_REQUESTS, BANK_FAILED), 0);
     assert_int_equal(count_done(mine + BANK_DIRECTORY_REQUESTS, 2, BANK_FAILED), 2);
     assert_int_equal(count_done(&late, 1, BANK_FAILED), 1);
-    assert_non_null(strstr(late.request.text, "not tried"));
+    assert_non_null(strstr(late.request.text, "not attempted"));
     assert_int_equal(bank_agent_pending(n.agent), BANK_DIRECTORY_REQUESTS + 2);
     test_loop_release(n.loops[0], WORKER_BANK);
     node_run(&n);

@@ -89,7 +89,7 @@ static void test_how_often_one_may_ask(void **state)
         print_message("%s\n", rows[i].reason);
         assert_int_equal(shares_wait_ms(&all, rows[i].who, rows[i].at_ms, why, sizeof why), rows[i].wait_ms);
     }
-    assert_non_null(strstr(why, "more than 2 requests a second"));
+    assert_non_null(strstr(why, "allows each caller 2 per second"));
     assert_non_null(strstr(why, "in 500 ms"));
     for (uint64_t i = 0; i < 100000; i++) {
         char who[32];

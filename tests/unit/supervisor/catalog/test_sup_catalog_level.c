@@ -32,39 +32,39 @@ static void a_level_moves_by_the_log_and_never_back(void **state)
     assert_int_equal(r->model->level.level, 1);
     r->level = 2;
     assert_int_equal(apply_one(r, catalog_rig_node(r, 4, "n4", "n4", 4)), SG_CONFLICT);
-    assert_non_null(strstr(r->why, "made under level 2; the catalog stands at level 1"));
+    assert_non_null(strstr(r->why, "the change needs format version 2, but the catalog is at version 1"));
     r->level = 1;
     /* A key of level 2 waits for it. */
     assert_int_equal(catalog_rig_plan(r, "defaults: {finalize_upgrade_after: 1h}\n", &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "of level 2 and the cluster stands at level 1"));
+    assert_non_null(strstr(r->why, "format version 2, but the cluster is at version 1"));
     assert_int_equal(catalog_rig_plan(r, "defaults: {template: \"231380104\"}\n", &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "defaults: template: is of level 2"));
+    assert_non_null(strstr(r->why, "defaults: template needs format version 2"));
     static const char keep[] = "endpoints:\n  bank: {kind: directory, drop_dir: in, staging_dir: st}\n"
                                "shards:\n  \"231380104\": {endpoint: bank, destination_name: B, origin: "
                                "\"121042882\", origin_name: A, "
                                "windows: {zone: UTC}, text: keep}\n";
     assert_int_equal(catalog_rig_plan(r, keep, &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "text: keep are of level 2"));
+    assert_non_null(strstr(r->why, "text: keep need format version 2"));
     static const char probe[] = "endpoints:\n  bank: {kind: directory, drop_dir: in, staging_dir: st}\n"
                                 "shards:\n  \"231380104\": {endpoint: bank, destination_name: B, origin: "
                                 "\"121042882\", origin_name: A, windows: {zone: UTC}, probe_before: 1s}\n";
     assert_int_equal(catalog_rig_plan(r, probe, &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "probe_before is of level 2"));
+    assert_non_null(strstr(r->why, "probe_before needs format version 2"));
     static const char classes[] = "endpoints:\n  bank: {kind: directory, drop_dir: in, staging_dir: st, "
                                   "on_doubt: resend}\n";
     assert_int_equal(catalog_rig_plan(r, classes, &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "temp_suffix are of level 2"));
+    assert_non_null(strstr(r->why, "temp_suffix need format version 2"));
     static const char own[] = "endpoints:\n  bank: {kind: program, drop_dir: in, staging_dir: st}\n";
     assert_int_equal(catalog_rig_plan(r, own, &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "kind: program is of level 2"));
+    assert_non_null(strstr(r->why, "kind: program needs format version 2"));
     assert_int_equal(apply_one(r, level_change(r, 2, "0.2.0")), SG_OK);
     assert_int_equal(r->model->level.level, 2);
     assert_int_equal(catalog_rig_plan(r, probe, &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "probe_before: from 1m to 24h"));
+    assert_non_null(strstr(r->why, "probe_before: must be from 1m to 24h"));
     assert_true(span_is(r->model->level.program, "0.2.0"));
     assert_int_equal(apply_one(r, level_change(r, 2, "0.2.0")), SG_CONFLICT);
     assert_int_equal(apply_one(r, level_change(r, 1, "0.1.0")), SG_CONFLICT);
-    assert_non_null(strstr(r->why, "never goes back"));
+    assert_non_null(strstr(r->why, "can only increase"));
     /* What was made before still counts, by the rules it was made under. */
     assert_int_equal(apply_one(r, catalog_rig_node(r, 4, "n4", "n4", 4)), SG_OK);
     r->level = 2;
@@ -86,10 +86,10 @@ static void sftp_waits_for_its_level(void **state)
     (void)state;
     assert_int_equal(catalog_rig_plan(r, sftp, &plan), SG_INVALID);
     assert_non_null(
-        strstr(r->why, "endpoint bank: kind: sftp is of level 2 and the cluster stands at level 1"));
+        strstr(r->why, "endpoint bank: kind: sftp needs format version 2, but the cluster is at version 1"));
     /* apply does not rely on the plan. */
     assert_int_equal(catalog_rig_apply(r, r->model->version, plan.changes, plan.changes_count), SG_INVALID);
-    assert_non_null(strstr(r->why, "of level 2"));
+    assert_non_null(strstr(r->why, "format version 2"));
     assert_int_equal(r->model->cluster.endpoints_count, 0);
     assert_int_equal(apply_one(r, level_change(r, 2, "0.2.0")), SG_OK);
     r->level = 2;

@@ -64,16 +64,16 @@ static void refuses_what_does_not_fit_together(void **state)
         {BANKS("") SHARD("231380104", "121042882", "a: {match: {side: debit}, endpoint: nope}, b: {}"),
          "shard 231380104: there is no endpoint nope"},
         {BANKS("") SHARD("231380104", "121042882", "a: {match: {side: debit}}, b: {match: {side: credit}}"),
-         "shard 231380104: streams: b: it is the last one, and takes what no other takes"},
+         "shard 231380104: streams: b: the last stream takes all remaining payments"},
         {BANKS("") SHARD("231380104", "121042882",
                          "a: {match: {side: debit}, file_name: \"{window}{sequence}.ach\"}, b: {}"),
-         "nobody could tell where {window} ends"},
+         "{window} runs into"},
         {BANKS("") SHARD(
              "231380104", "121042882",
              "a: {match: {side: debit}, endpoint: other, file_name: \"{date}-{modifier}.ach\"}, b: {}")
              SHARD("121042882", "121042881",
                    "a: {match: {side: debit}, endpoint: other, file_name: \"{date}-{modifier}.ach\"}, b: {}"),
-         "shards 121042882 and 231380104 send files to the same drop_dir in2"},
+         "shards 121042882 and 231380104 share the drop_dir in2"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -116,7 +116,7 @@ static void tells_of_a_stream_that_goes(void **state)
                      SG_OK);
     assert_int_equal(plan.warnings_count, 1);
     assert_non_null(strstr(span_cstr(plan.warnings[0], text, sizeof text),
-                           "shard 231380104 has no stream old any more: its pending payments go with"));
+                           "shard 231380104 will no longer have stream old. Its pending payments move to"));
     catalog_rig_free(r);
 }
 

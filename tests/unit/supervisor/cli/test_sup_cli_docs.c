@@ -176,7 +176,7 @@ static unsigned read_document(struct cli_run *f, const char *path)
         p->has_output = strncmp(begin, "$ ", 2) == 0;
         begin += p->has_output ? 2 : 0;
         if ((is_code || indent >= 4) && strncmp(begin, "shardgate ", 10) == 0 &&
-            strncmp(begin, "shardgate VERB", 14) != 0) {
+            strncmp(begin, "shardgate COMMAND", 17) != 0) {
             (void)snprintf(p->text, sizeof p->text, "%.*s", (int)line_size(begin), begin);
             cut(p);
             if (!is_said(p)) {
@@ -216,7 +216,7 @@ static void copy_examples(void)
 
 static void commands_in_documents_work(void **state)
 {
-    static const char *const folders[] = {TOP "docs", TOP "docs/runbooks"};
+    static const char *const folders[] = {TOP "docs", TOP "docs/design", TOP "docs/runbooks"};
     struct cli_run *f = *state;
     char before[1024];
     unsigned ran = 0;

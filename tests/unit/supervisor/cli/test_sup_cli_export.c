@@ -51,7 +51,7 @@ static void an_amount_is_dollars_and_cents(void **state)
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         const char *const line[] = {"transfers", "find", "--archive", archive, "--amount", wrong[i], NULL};
         assert_int_not_equal(cli_run(f, line), CLI_DONE);
-        assert_non_null(strstr(f->errors, "dollars like 1250"));
+        assert_non_null(strstr(f->errors, "expected dollars, such as 1250"));
     }
     assert_int_equal(cli_run(f, (const char *const[]){"transfers", "find", "--archive", archive, "--amount",
                                                       "12.50", NULL}),
@@ -105,7 +105,7 @@ static void shards_of_several_archives_are_paged_in_order(void **state)
                 "{\"shards\":[{\"routing_number\":\"121042882\"},{\"routing_number\":\"231380104\"}]}");
     assert_int_equal(cli_run(f, line), CLI_DONE);
     assert_non_null(strstr(f->output, "121042882"));
-    assert_string_equal(f->errors, "there are more: --from 121042882\n");
+    assert_string_equal(f->errors, "there are more shards. Continue with --from 121042882\n");
     line[7] = "121042882";
     assert_int_equal(cli_run(f, line), CLI_DONE);
     assert_non_null(strstr(f->output, "231380104"));

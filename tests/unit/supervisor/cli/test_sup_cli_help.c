@@ -230,7 +230,7 @@ static void only_lists_come_as_csv(void **state)
     struct cli_run *f = *state;
     f->json[REQUEST_TOKENS_LIST] = "{\"tokens\":[{\"id\":\"a\",\"owner\":\"=b\",\"expired\":false}]}";
     assert_int_equal(cli_run(f, (const char *const[]){"tokens", "list", "-o", "csv", NULL}), CLI_DONE);
-    assert_string_equal(f->output, "token,owner,last_day,expired\r\n\"a\",\"'=b\",,\"no\"\r\n");
+    assert_string_equal(f->output, "token,owner,expires,expired\r\n\"a\",\"'=b\",,\"no\"\r\n");
     assert_int_equal(cli_run(f, (const char *const[]){"windows", "close", "231380104", "-o", "csv", NULL}),
                      CLI_USAGE);
 }

@@ -238,7 +238,7 @@ static void the_time_is_that_of_the_command(void **state)
     }
     assert_int_equal(cli_run(f, lines[0]), CLI_UNREACHED); /* A read has no outcome that is unknown. */
     assert_non_null(
-        strstr(f->errors, "40 of 40 shards did not answer (231380104, 231380117, 231380120, ...)"));
+        strstr(f->errors, "40 of 40 shards did not respond (231380104, 231380117, 231380120, ...)"));
     assert_int_equal(strcspn(f->errors, "\n") + 1, strlen(f->errors)); /* One line. */
 }
 
@@ -285,11 +285,11 @@ static const struct {
     {REQUEST_UPGRADE_FINALIZE,
      "{\"level\":2,\"finalized\":false}",
      {"upgrade", "finalize", NULL},
-     "The cluster is already at level 2. Nothing to change.\n"},
+     "The cluster is already at format version 2. Nothing to change.\n"},
     {REQUEST_UPGRADE_FINALIZE,
      "{\"level\":2,\"finalized\":true}",
      {"upgrade", "finalize", NULL},
-     "The cluster is moving to level 2. Nodes can no longer run a version without it.\n"},
+     "The cluster is moving to format version 2. Nodes can no longer run a release without it.\n"},
     {REQUEST_CANCEL,
      "{\"outcome\":\"done\",\"index\":9,\"window\":\"\",\"text\":\"cancelled already, at log index 7\"}",
      {"transfers", "cancel", "a", "--shard", "231380104", NULL},
@@ -509,7 +509,7 @@ static void without_a_node_the_status_sends_nobody_to_the_status(void **state)
     struct cli_run *f = *state;
     const char *const line[] = {"status", "--connect", "tcp://127.0.0.1:1", "--timeout", "100ms", NULL};
     assert_int_equal(cli_run(f, line), CLI_UNREACHED);
-    assert_non_null(strstr(f->errors, "no node could be reached"));
+    assert_non_null(strstr(f->errors, "cannot reach any node"));
     assert_null(strstr(f->errors, "'shardgate status'"));
 }
 
@@ -523,9 +523,9 @@ static void a_filter_with_a_mistake_is_told(void **state)
         const char *said;
     } rows[] = {
         {{"audit", "list", "--by", "alice"}, CLI_USAGE, "user/alice or service/alice"},
-        {{"audit", "list", "--by", "user/alice", "--verb", "aply"}, CLI_DONE, "did you mean 'apply'?"},
+        {{"audit", "list", "--by", "user/alice", "--verb", "aply"}, CLI_DONE, "Did you mean 'apply'?"},
         {{"audit", "list", "--by", "local", "--verb", "files resolve"}, CLI_DONE, NULL},
-        {{"events", "231380104", "--kind", "file.holt"}, CLI_DONE, "did you mean 'file.hold'?"},
+        {{"events", "231380104", "--kind", "file.holt"}, CLI_DONE, "Did you mean 'file.hold'?"},
         {{"events", "231380104", "--kind", "file"}, CLI_DONE, NULL},
     };
     struct cli_run *f = *state;

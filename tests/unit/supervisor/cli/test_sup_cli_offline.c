@@ -203,7 +203,7 @@ static void what_is_not_there_is_not_found(void **state)
 {
     struct fixture *f = *state;
     assert_int_equal(ask(f, REQUEST_LOG_DUMP, NOWHERE), SG_NOTFOUND);
-    assert_says(f, "holds no replica of 091000019");
+    assert_says(f, "has no replica of 091000019");
     assert_int_equal(ask(f, REQUEST_TRANSFERS_SHOW, HERE), SG_NOTFOUND);
 }
 
@@ -221,7 +221,7 @@ static void a_directory_of_nothing(void **state)
     struct test_dir other;
     test_dir_make(&other);
     assert_int_equal(offline_call(other.path, &r, &f->arena, &f->reply), SG_NOTFOUND);
-    assert_says(f, "it is no node's data directory");
+    assert_says(f, "is not a node's data directory");
     test_dir_remove(&other);
     assert_int_equal(offline_call(other.path, &r, &f->arena, &f->reply), SG_NOTFOUND);
 }
@@ -327,7 +327,7 @@ static void a_file_cut_short_kills_the_child_only(void **state)
     cut_short(f, 0, 2); /* Only LMDB's two meta pages are left: the rest is SIGBUS. */
     assert_int_equal(ask(f, REQUEST_SHARDS_LIST, 0), SG_CORRUPT);
     assert_int_equal(ask(f, REQUEST_LOG_DUMP, HERE), SG_CORRUPT);
-    assert_says(f, "damaged or cut short");
+    assert_says(f, "damaged or truncated");
     assert_int_equal(ask(f, REQUEST_LOG_DUMP, THERE), SG_OK);
 }
 

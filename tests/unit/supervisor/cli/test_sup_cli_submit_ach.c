@@ -101,7 +101,7 @@ static void what_is_incomplete_is_called_so(void **state)
     json_decref(o);
     assert_int_equal(cli_run(f, (const char *const[]){"transfers", "submit", f->path, NULL}), CLI_FAILED);
     assert_says(f->output, ":11: rejected: odd\n");
-    assert_says(f->output, "3 accepted, 0 folded, 1 rejected\n");
+    assert_says(f->output, "3 accepted, 0 duplicates, 1 rejected\n");
 }
 
 static void a_wrong_file_is_refused_before_anything_is_sent(void **state)
@@ -112,10 +112,11 @@ static void a_wrong_file_is_refused_before_anything_is_sent(void **state)
     input_of(f, (const struct edit[]){{3, 39, "6"}}, 1);
     assert_int_equal(cli_run(f, (const char *const[]){"transfers", "submit", f->path, NULL}), CLI_FAILED);
     assert_int_equal(f->node.requests, 0);
-    assert_says(f->output, ": refused as a whole, nothing of it was submitted now:\n");
+    assert_says(f->output, ": the whole file was rejected, and this attempt submitted nothing:\n");
     assert_says(f->output, "'shardgate transfers cancel ach-122105278-2611231305A' before");
-    assert_says(f->output,
-                "   5      33  totals  the total of credits in cents is 251975, its entries make 251976\n");
+    assert_says(
+        f->output,
+        "   5      33  totals  the credit total in cents is 251975, but the entries add up to 251976\n");
 
     input_of(f, (const struct edit[]){{2, 5, "S"}}, 1); /* Another company's name. */
     json_t *o = submitted(
@@ -177,7 +178,8 @@ static void of_a_cancelled_file_nothing_is_taken(void **state)
     assert_outcome(o, 0, "cancelled");
     assert_int_equal(f->node.requests, 2);
     const json_t *second = json_array_get(json_object_get(o, "results"), 1);
-    assert_says(json_string_value(json_object_get(second, "reason")), "taken of the file before goes on");
+    assert_says(json_string_value(json_object_get(second, "reason")),
+                "accepted from this file earlier will still be sent");
     json_decref(o);
     f->node.requests = 0;
     f->unpaid = SUBMIT_STATE_ABANDONED; /* With the file that it went into. */
@@ -204,7 +206,7 @@ static void a_whole_file_is_cancelled(void **state)
     assert_int_equal(cli_run(f, line), CLI_DONE);
     assert_says(f->asked, "transfers cancel 231380104 id=ach-122105278-2611231305A-1 reason=twice");
     assert_string_equal(f->output,
-                        "1 of 1 payments of ach-122105278-2611231305A are cancelled: they go into no file\n");
+                        "1 of 1 payments in ach-122105278-2611231305A are canceled and will not be sent\n");
 
     f->json[REQUEST_TRANSFERS_SHOW] = "{\"v\":1,\"metadata\":{\"entries\":100}}";
     f->node.requests = 0;
@@ -212,16 +214,17 @@ static void a_whole_file_is_cancelled(void **state)
     assert_int_equal(f->node.requests, 104); /* All shards, each of two for the first one, and the file's. */
     f->err[REQUEST_CANCEL] = SG_CONFLICT;
     assert_int_equal(cli_run(f, line), CLI_REFUSED);
-    assert_says(f->errors, "too late for 100");
+    assert_says(f->errors, "100 payments are past the cutoff");
     f->err[REQUEST_CANCEL] = SG_UNKNOWN;
     assert_int_equal(cli_run(f, line), CLI_UNKNOWN);
-    assert_says(f->errors, "cancel ach-122105278-2611231305A again");
+    assert_says(f->errors, "Cancel ach-122105278-2611231305A again");
     f->err[REQUEST_CANCEL] = SG_NOTFOUND; /* Some sender may be past the first one. */
     assert_int_equal(cli_run(f, line), CLI_UNKNOWN);
-    assert_says(f->errors, "100 have not come and may still be taken: take the file out of all intake");
+    assert_says(f->errors,
+                "100 payments have not arrived and may still be accepted. Remove the file from all intake");
     f->json[REQUEST_TRANSFERS_SHOW] = "{\"v\":1}";
     assert_int_equal(cli_run(f, line), CLI_FAILED);
-    assert_says(f->errors, "cancel them one by one");
+    assert_says(f->errors, "Cancel them one by one");
 }
 
 static void a_payment_may_be_called_as_a_file(void **state)
@@ -239,7 +242,7 @@ static void a_payment_may_be_called_as_a_file(void **state)
     assert_string_equal(f->asked, "transfers cancel 231380104 id=ach-acme-26113009301");
     f->err[REQUEST_TRANSFERS_SHOW] = SG_NOTFOUND;
     assert_int_equal(cli_run(f, line), CLI_FAILED);
-    assert_says(f->errors, "none of the 2 shards has ach-acme-26113009301\n");
+    assert_says(f->errors, "no shard has ach-acme-26113009301 (2 searched)\n");
 }
 
 static void what_makes_no_sense_is_usage(void **state)
@@ -251,14 +254,14 @@ static void what_makes_no_sense_is_usage(void **state)
         CLI_USAGE);
     assert_int_equal(cli_run(f, (const char *const[]){"transfers", "submit", f->path, golden, NULL}),
                      CLI_USAGE);
-    assert_says(f->errors, "is no NACHA file");
+    assert_says(f->errors, "is not a NACHA file");
     assert_int_equal(
         cli_run(f, (const char *const[]){"transfers", "submit", golden, "--lenient", "totals", NULL}),
         CLI_USAGE);
-    assert_says(f->errors, "totals can't be forgiven; these can: record-length,");
+    assert_says(f->errors, "totals is not a rule that can be relaxed. These are: record-length,");
     assert_int_equal(cli_run(f, (const char *const[]){"transfers", "submit", golden, f->path, NULL}),
                      CLI_FAILED);
-    assert_says(f->output, "this is no NACHA file: JSON is submitted by itself");
+    assert_says(f->output, "this is not a NACHA file. Submit a JSON file separately");
 }
 
 int main(void)

@@ -121,24 +121,24 @@ static void says_what_is_wrong(void **state)
         {full, NULL},
         {"hooks: {}\n", NULL},
         {HOOK(", kinds: [file.hold]"), NULL},
-        {"hooks:\n  e: {url: \"http://h/\", secret: k}\n", "hook e: url: https://HOST/PATH is expected"},
+        {"hooks:\n  e: {url: \"http://h/\", secret: k}\n", "hook e: url: expected https://HOST/PATH"},
         {"hooks:\n  e: {url: \"https://u:p@h/\", secret: k}\n", "without a user"},
         {"hooks:\n  e: {url: \"https:///x\", secret: k}\n", "https://HOST/PATH"},
-        {"hooks:\n  e: {url: \"https://h/\", secret: /etc/k}\n", "named by their file in secrets_dir"},
-        {"hooks:\n  \"e r\": {url: \"https://h/\", secret: k}\n", "hook e r: a name has"},
-        {HOOK(", kinds: [files]"), "there are no events files"},
-        {HOOK(", kinds: [file.]"), "there are no events file."},
+        {"hooks:\n  e: {url: \"https://h/\", secret: /etc/k}\n", "names of files in secrets_dir"},
+        {"hooks:\n  \"e r\": {url: \"https://h/\", secret: k}\n", "hook e r: a name must have"},
+        {HOOK(", kinds: [files]"), "unknown event files"},
+        {HOOK(", kinds: [file.]"), "unknown event file."},
         {HOOK(", routing_numbers: [\"231380105\"]"), "hook erp: routing_numbers: 231380105"},
-        {HOOK(", retry_for: 1s"), "retry_for: from 1m to 2160h"},
-        {SCREENING(", deadline: 10ms"), "shard 231380104: screening: deadline: from 1s to 168h"},
+        {HOOK(", retry_for: 1s"), "retry_for: must be from 1m to 2160h"},
+        {SCREENING(", deadline: 10ms"), "shard 231380104: screening: deadline: must be from 1s to 168h"},
         {SCREENING(", insecure: true"), NULL},
     };
     static const struct {
         const char *yaml, *part;
     } unread[] = {
-        {"hooks:\n  e: {secret: k}\n", "the key url is missing"},
-        {"hooks:\n  e: {url: \"https://h/\"}\n", "the key secret is missing"},
-        {"hooks: [e]\n", "at most 8 names with their settings"},
+        {"hooks:\n  e: {secret: k}\n", "missing required key url"},
+        {"hooks:\n  e: {url: \"https://h/\"}\n", "missing required key secret"},
+        {"hooks: [e]\n", "at most 8 names to their settings"},
         {HOOK(", kind: file"), "did you mean kinds"},
         {SCREENING(", otherwise: maybe"), "otherwise: "},
     };
@@ -171,9 +171,9 @@ static void waits_for_its_level(void **state)
     struct catalog_plan plan;
     (void)state;
     assert_int_equal(catalog_rig_plan(r, HOOK(""), &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "hooks: is of level 2 and the cluster stands at level 1"));
+    assert_non_null(strstr(r->why, "hooks needs format version 2, but the cluster is at version 1"));
     assert_int_equal(catalog_rig_plan(r, SCREENING(""), &plan), SG_INVALID);
-    assert_non_null(strstr(r->why, "screening is of level 2"));
+    assert_non_null(strstr(r->why, "screening is not available before format version 2"));
     catalog_rig_free(r);
 }
 

@@ -322,8 +322,8 @@ static void test_a_stranger_says_little(void **state)
         size_t size;
         unsigned messages;
         const char *why;
-    } rows[] = {{STREAM_STRANGE_MAX_BYTES, 1, "does not say who it is"},
-                {STREAM_STRANGE_MAX_BYTES + 1, 0, "over the limit"}};
+    } rows[] = {{STREAM_STRANGE_MAX_BYTES, 1, "did not authenticate in time"},
+                {STREAM_STRANGE_MAX_BYTES + 1, 0, "oversized"}};
     static const uint8_t text[STREAM_STRANGE_MAX_BYTES + 1];
     struct certs certs;
     struct certs_files files;

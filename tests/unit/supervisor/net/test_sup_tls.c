@@ -62,25 +62,25 @@ static const struct {
     {"a node at another node", "shardgate://demo/node/n2", "shardgate://demo/node/n1", CERTS_GOOD, CERTS_GOOD,
      "demo", true, NULL, NULL},
     {"a node's at the client port", "shardgate://demo/node/n2", "shardgate://demo/node/n1", CERTS_GOOD,
-     CERTS_GOOD, "demo", false, "is a node's", NULL},
+     CERTS_GOOD, "demo", false, "is a node certificate", NULL},
     {"a person's between nodes", "shardgate://demo/user/alice", "shardgate://demo/node/n1", CERTS_GOOD,
-     CERTS_GOOD, "demo", true, "is not a node's", NULL},
+     CERTS_GOOD, "demo", true, "is not a node certificate", NULL},
     {"of another cluster", "shardgate://demos/user/alice", "shardgate://demo/node/n1", CERTS_GOOD, CERTS_GOOD,
-     "demo", false, "another cluster", NULL},
+     "demo", false, "a different cluster", NULL},
     {"names nobody", "https://demo/user/alice", "shardgate://demo/node/n1", CERTS_GOOD, CERTS_GOOD, "demo",
-     false, "names nobody", NULL},
+     false, "has no identity", NULL},
     {"expired", "shardgate://demo/user/alice", "shardgate://demo/node/n1", CERTS_EXPIRED, CERTS_GOOD, "demo",
      false, "has expired", NULL},
     {"not yet valid", "shardgate://demo/user/alice", "shardgate://demo/node/n1", CERTS_EARLY, CERTS_GOOD,
      "demo", false, "not valid yet", NULL},
     {"taken back", "shardgate://demo/user/alice", "shardgate://demo/node/n1", CERTS_REVOKED, CERTS_GOOD,
-     "demo", false, "taken back", NULL},
+     "demo", false, "was revoked", NULL},
     {"another CA", "shardgate://demo/user/alice", "shardgate://demo/node/n1", CERTS_OTHER_CA, CERTS_GOOD,
-     "demo", false, "another CA", NULL},
+     "demo", false, "a different CA", NULL},
     {"a server of another CA", "shardgate://demo/user/alice", "shardgate://demo/node/n1", CERTS_GOOD,
-     CERTS_OTHER_CA, "demo", false, NULL, "another CA"},
+     CERTS_OTHER_CA, "demo", false, NULL, "a different CA"},
     {"a server that is a person", "shardgate://demo/user/alice", "shardgate://demo/user/bob", CERTS_GOOD,
-     CERTS_GOOD, "demo", false, NULL, "is not a node's"},
+     CERTS_GOOD, "demo", false, NULL, "is not a node certificate"},
 };
 
 static void test_who_is_let_in(void **state)
@@ -112,7 +112,7 @@ static void test_who_is_let_in(void **state)
                 fail_msg("%s: state %d, why '%s'", meetings[i].reason, judge->state, tls_why(judge->tls));
             }
             assert_int_equal(judged->state, TLS_FAILED); /* It hears that it is refused. */
-            assert_non_null(strstr(tls_why(judged->tls), "refuses us"));
+            assert_non_null(strstr(tls_why(judged->tls), "rejected the connection"));
         }
         side_release(&client);
         side_release(&server);
@@ -208,7 +208,7 @@ static void test_something_else_than_tls(void **state)
         tls_begin(server.tls, &server.raw);
         server.state = tls_take(server.tls, span_of(texts[i], 18), &server.clear, &server.raw);
         assert_int_equal(server.state, TLS_FAILED);
-        assert_non_null(strstr(tls_why(server.tls), "speak TLS?"));
+        assert_non_null(strstr(tls_why(server.tls), "the other side uses TLS"));
         side_release(&server);
         tls_identity_unref(b);
         certs_release(&certs);

@@ -52,8 +52,8 @@ static void judges_when_a_level_may_go_up(void **state)
          {2, 1, 2},
          2,
          false,
-         "node n2 runs version 9.9, which speaks levels 1 to 1"},
-        {"one is not heard", {2, 2, 0}, 2, false, "node n3 does not answer"},
+         "node n2 runs version 9.9, which supports format versions 1 to 1"},
+        {"one is not heard", {2, 2, 0}, 2, false, "node n3 is unreachable"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -83,7 +83,8 @@ static void waits_for_files_and_shards(void **state)
     u.nodes[1].files_missing = 7;
     upgrade_judge(&u, HOUR_MS, false);
     assert_true(!u.may_finalize && u.waits);
-    assert_non_null(strstr(u.waits_for, "node n2 has 7 sealed files"));
+    assert_non_null(strstr(
+        u.waits_for, "node n2 must first build and store its sealed files in the current format (7 left)"));
 
     u = three(3, 3, 3);
     u.level = 2;
@@ -155,7 +156,7 @@ static struct node_world *upgraded(void)
     for (size_t i = 0; i < 3; i++) {
         const struct reply *r = ask(w, 0, REQUEST_UPGRADE_FINALIZE);
         if (i > 0) { /* Nobody asks for more before the first one came. */
-            node_check_refused(r, SG_REFUSED, "upgrade it first");
+            node_check_refused(r, SG_REFUSED, "Upgrade it first");
         }
         restart(w, i, 0);
         if (i == 1) {
@@ -212,8 +213,8 @@ static void an_old_leader_of_the_catalog_is_named(void **state)
     assert_int_equal(r->err, SG_REFUSED);
     char text[256];
     (void)span_cstr(r->text, text, sizeof text);
-    assert_non_null(strstr(text, "leads the catalog and runs an earlier version"));
-    assert_non_null(strstr(text, "'upgrade finalize': upgrade it first"));
+    assert_non_null(strstr(text, "leads the catalog, but runs an older version"));
+    assert_non_null(strstr(text, "'upgrade finalize'. Upgrade it first"));
     node_world_free(w);
 }
 
@@ -239,10 +240,11 @@ static void a_lost_directory_keeps_no_level_down(void **state)
     node_world_kill(w, 2);
     node_world_wipe(w, 2);
     node_world_advance(w, 2000);
-    node_check_refused(ask(w, 0, REQUEST_UPGRADE_FINALIZE), SG_REFUSED, "node n3 does not answer");
+    node_check_refused(ask(w, 0, REQUEST_UPGRADE_FINALIZE), SG_REFUSED, "node n3 is unreachable");
     assert_int_equal(node_world_start(w, 2), SG_OK);
     node_world_advance(w, 2000);
-    node_check_refused(node_world_verb(w, 0, REQUEST_NODES_REPLACE, 0, lost), SG_REFUSED, "from level 2 on");
+    node_check_refused(node_world_verb(w, 0, REQUEST_NODES_REPLACE, 0, lost), SG_REFUSED,
+                       "needs format version 2");
     node_check_ok(ask(w, 0, REQUEST_UPGRADE_FINALIZE));
     node_world_advance(w, 2000);
     node_check_ok(node_world_verb(w, 0, REQUEST_NODES_REPLACE, 0, lost));
@@ -265,7 +267,7 @@ static void an_old_program_stops_and_says_why(void **state)
     node_check_ok(node_check_submit(w, 0, "x", ABA_A));
     node_world_advance(w, 2000);
     const struct lane_slot *s = node_world_slot(w, 1, ABA_A);
-    assert_non_null(strstr(s->why, "speaks levels 1 to 1"));
+    assert_non_null(strstr(s->why, "supports format versions 1 to 1"));
     assert_null(strstr(s->why, "damaged record"));
     assert_non_null(strstr(node_world_node(w, 1)->catalog_why, "needs shardgated 0.3.0 or later"));
     node_check_ok(node_check_submit(w, 2, "y", ABA_A));
@@ -288,12 +290,12 @@ static void a_node_of_another_build_is_told(void **state)
     node_world_advance(w, 1000);
     r = ask(w, 0, REQUEST_STATUS);
     node_check_ok(r);
-    assert_true(node_check_has(r->json, "runs another build (010000000000)"));
+    assert_true(node_check_has(r->json, "runs a different build (010000000000)"));
     node_world_node(w, 1)->options.build = (struct digest){{0}};
     node_world_node(w, 1)->catalog_digest.b[0] ^= 1;
     node_world_advance(w, 1000);
     r = ask(w, 0, REQUEST_STATUS);
-    assert_true(node_check_has(r->json, "has another catalog than n1 at version"));
+    assert_true(node_check_has(r->json, "catalog differs from that of n1 at version"));
     node_world_free(w);
 }
 

@@ -240,13 +240,13 @@ static void others_are_refused(void **state)
     (void)snprintf(config->cluster, sizeof config->cluster, "test");
     (void)snprintf(config->founders[2].name, sizeof config->founders[2].name, "n4");
     assert_refused(recover_follow(p, paths, 1, NULL, config, &counts, why), SG_REFUSED, why,
-                   "must name the same ones");
+                   "must list the same names");
     (void)snprintf(config->founders[2].name, sizeof config->founders[2].name, "n3");
 
     /* Followed once, and not again: the node may have voted since. */
     assert_int_equal(recover_follow(p, paths, 1, NULL, config, &counts, why), SG_OK);
     assert_refused(recover_follow(p, paths, 1, NULL, config, &counts, why), SG_REFUSED, why,
-                   "followed here already");
+                   "already applied here");
 
     /* Another plan moves what is there aside, and removes nothing. */
     json_t *next = recover_plan(paths, 1, NULL);
@@ -275,7 +275,7 @@ static void others_are_refused(void **state)
     char *reason = strstr(text, "\"test\"");
     assert_non_null(reason);
     reason[1] = 'T';
-    assert_refused(plan_parse(span_str(text), &parsed, why, sizeof why), SG_REFUSED, why, "was changed");
+    assert_refused(plan_parse(span_str(text), &parsed, why, sizeof why), SG_REFUSED, why, "was modified");
     free(text);
     json_decref(next);
     json_decref(p);
@@ -325,9 +325,9 @@ static void damage_is_found(void **state)
         }
         assert_int_equal(verify(path, secret, why), SG_OK);
         assert_int_equal(truncate(path, st.st_size - 1), 0);
-        assert_refused(verify(path, secret, why), SG_CORRUPT, why, "cut short");
+        assert_refused(verify(path, secret, why), SG_CORRUPT, why, "truncated");
     }
-    assert_refused(verify(path, other_key, why), SG_NOKEY, why, "another key");
+    assert_refused(verify(path, other_key, why), SG_NOKEY, why, "a different key");
     assert_refused(verify(path, NULL, why), SG_NOKEY, why, "--key-file");
     node_world_free(w);
     test_dir_remove(&dir);

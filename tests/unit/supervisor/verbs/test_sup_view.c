@@ -144,7 +144,7 @@ static void lists_transfers(void **state)
     assert_int_equal(json_array_size(json_object_get(o, "transfers")), 0);
     json_decref(o);
     assert_fails(&s, view_transfers(&s.view, 0, span_str("sold"), SPAN_NONE), SG_INVALID,
-                 "state: sold is none of");
+                 "state: sold is not one of");
     view_rig_close(&s);
 }
 
@@ -158,9 +158,8 @@ static void says_that_there_is_none(void **state)
     const struct span ids[] = {span_str("nope"), SPAN_NONE, span_str(NOT_TEXT), span_of(large, sizeof large),
                                span_of("a\0b", 3)};
     for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
-        assert_fails(&s, view_transfer(&s.view, ids[i]), SG_NOTFOUND,
-                     "shard 091000019 has accepted no transfer");
-        assert_fails(&s, view_trace(&s.view, ids[i]), SG_NOTFOUND, "no transfer with the id");
+        assert_fails(&s, view_transfer(&s.view, ids[i]), SG_NOTFOUND, "shard 091000019 has no payment");
+        assert_fails(&s, view_trace(&s.view, ids[i]), SG_NOTFOUND, "no payment with ID");
         s.view.err = SG_OK;
         assert_null(view_file(&s.view, ids[i]));
         assert_int_not_equal(s.view.err, SG_OK);
@@ -172,7 +171,7 @@ static void says_that_there_is_none(void **state)
     }
     assert_fails(&s, view_file(&s.view, span_str("2")), SG_NOTFOUND, "has no file 2");
     assert_fails(&s, view_file(&s.view, span_str("99999999999999999999999")), SG_NOTFOUND, "has no file");
-    assert_fails(&s, view_file(&s.view, SPAN_NONE), SG_INVALID, "which file?");
+    assert_fails(&s, view_file(&s.view, SPAN_NONE), SG_INVALID, "missing file number or name");
     view_rig_close(&s);
 }
 
@@ -244,10 +243,10 @@ static void shows_what_is_proposed_in_any_bytes(void **state)
     view_rig_begin(&s);
     json_t *o = view_proposals(&s.view);
     assert_int_equal(json_array_size(json_object_get(o, "proposals")), 4);
-    assert_int_equal(strncmp(proposed(o, 0), "transfer held: xxx", 18), 0);
+    assert_int_equal(strncmp(proposed(o, 0), "payment held: xxx", 17), 0);
     assert_string_equal(proposed(o, 1), "shard: ??? bytes");
     assert_string_equal(proposed(o, 2), "file 1: ??? bytes");
-    assert_string_equal(proposed(o, 3), "file 1: of its payments only t1, t2 go with the next file");
+    assert_string_equal(proposed(o, 3), "file 1: only payments t1, t2 go into the next file");
     json_decref(o);
     view_rig_close(&s);
 }
@@ -391,7 +390,7 @@ static void dumps_the_log(void **state)
     assert_string_equal(view_rig_text(view_rig_item(o, "entries", 1), "command"), "close");
     assert_string_equal(view_rig_text(view_rig_item(o, "entries", 1), "summary"), "??? bytes");
     assert_string_equal(view_rig_text(view_rig_item(o, "entries", 1), "node"), "??? bytes");
-    assert_string_equal(view_rig_text(view_rig_item(o, "entries", 3), "summary"), "0 transfers");
+    assert_string_equal(view_rig_text(view_rig_item(o, "entries", 3), "summary"), "0 payments");
     assert_null(json_object_get(view_rig_item(o, "entries", 4), "command"));
     json_decref(o);
     static const struct {
@@ -451,7 +450,8 @@ static void says_what_it_cannot_read(void **state)
     (void)state;
     view_rig_open(&s, 0);
     assert_fails(&s, view_hash(&s.view), SG_NOTFOUND, "applied state of shard 091000019");
-    assert_fails(&s, view_shard(&s.view, NULL), SG_NOTFOUND, "its applied state cannot be read");
+    assert_fails(&s, view_shard(&s.view, NULL), SG_NOTFOUND,
+                 "cannot read the applied state of shard 091000019 on this node");
     view_rig_close(&s);
 }
 
