@@ -899,6 +899,13 @@ bool file_is_acknowledged(const struct file_row *f)
 const char *file_evidence(const struct file_row *f)
 {
     return f->staged_attempt != 0
+               ? "its staged copy was moved to its name: the copy is gone, its witness stayed"
+               : "a person's word";
+}
+
+const char *file_evidence_plain(const struct file_row *f)
+{
+    return f->staged_attempt != 0
                ? "the staged copy was renamed to its final name (it is gone, and its witness file remains)"
                : "confirmed by an operator";
 }

@@ -208,8 +208,10 @@ bool file_is_acknowledged(const struct file_row *f);
 const char *file_state_text(const struct file_row *f);
 /* The bank has it, and has not said so yet though it should. */
 bool file_is_unconfirmed(const struct file_row *f);
-/* Of one that is uploaded: how that is known, for people. */
+/* Return how an upload is known to have succeeded. The records in audit_dir contain this text, so it must not change. */
 const char *file_evidence(const struct file_row *f);
+/* Return the evidence of an upload in the words to show to an operator. */
+const char *file_evidence_plain(const struct file_row *f);
 /* By when it should; 0: no time, or not known before it is uploaded. */
 int64_t file_confirm_by_ms(const struct file_row *f);
 
