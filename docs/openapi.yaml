@@ -118,7 +118,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612270953Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
+            example: "101 123000000 1230000002612271159Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
               \                 1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021      \
               \ GOLDIE LOCKS            0123000000000017\n"
       responses:
@@ -135,7 +135,7 @@ paths:
               example:
                 v: 1
                 routing_number: '123000000'
-                id: ach-123000000-2612270953Z
+                id: ach-123000000-2612271159Z
                 outcome: accepted
                 entries: 1
                 debit_cents: 0
@@ -214,7 +214,7 @@ paths:
                   status: returned
                   seq: 1
                   index: 8
-                  accepted_at: '2026-12-27T09:52:55.539Z'
+                  accepted_at: '2026-12-27T11:59:07.620Z'
                   originator: acme
                   sec: PPD
                   entry_description: SALARY
@@ -230,7 +230,7 @@ paths:
                   file: 1
                   trace: 1
                   effective_entry_date: '2026-12-28'
-                  returned: {item: 1, code: R03, reason: 'no account, or not this receiver''s', settled: '2026-12-27', inbound: 1}
+                  returned: {item: 1, code: R03, reason: No Account/Unable to Locate Account, settled: '2026-12-27', inbound: 1}
                   reconciled: {inbound: 4}
                 next: 0
                 more: false
@@ -276,7 +276,7 @@ paths:
                 returnable_until: '2026-12-30'
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T09:52:55.539Z'
+                accepted_at: '2026-12-27T11:59:07.620Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -327,7 +327,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 47, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 48, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/trace:
     get:
@@ -369,7 +369,7 @@ paths:
                 status: returned
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T09:52:55.539Z'
+                accepted_at: '2026-12-27T11:59:07.620Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -385,7 +385,7 @@ paths:
                 file: 1
                 trace: 1
                 effective_entry_date: '2026-12-28'
-                returned: {item: 1, code: R03, reason: 'no account, or not this receiver''s', settled: '2026-12-27', inbound: 1}
+                returned: {item: 1, code: R03, reason: No Account/Unable to Locate Account, settled: '2026-12-27', inbound: 1}
                 reconciled: {inbound: 4}
                 v: 1
                 file_name: ACH-123000000-20261227-M1-A.ach
@@ -394,9 +394,9 @@ paths:
                 batch: 1
                 trace_number: '123000000000001'
                 attempts: 1
-                uploaded_at: '2026-12-27T09:52:56.699Z'
+                uploaded_at: '2026-12-27T11:59:08.664Z'
                 steps:
-                - {what: accepted, time: '2026-12-27T09:52:55.539Z', index: 8, text: durable on a quorum and applied}
+                - {what: accepted, time: '2026-12-27T11:59:07.620Z', index: 8, text: committed by a quorum and applied}
         default: {$ref: '#/components/responses/Problem'}
   /v1/find/{aba}:
     get:
@@ -459,9 +459,9 @@ paths:
               example:
                 v: 1
                 transfers:
-                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 46, accepted_at: '2026-12-27T09:52:56.501Z',
+                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 47, accepted_at: '2026-12-27T11:59:08.558Z',
                   originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '******',
-                  amount: 120, name: Goldie Locks, individual_id: T0000020, cancelled_index: 47}
+                  amount: 120, name: Goldie Locks, individual_id: T0000020, cancelled_index: 48}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -501,7 +501,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 26, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 25, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/release:
     post:
@@ -579,7 +579,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 17
+                index: 18
                 file: 0
                 window: ''
                 text: ''
@@ -627,7 +627,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 40
+                index: 41
                 file: 0
                 window: ''
                 text: ''
@@ -674,7 +674,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 21
+                index: 22
                 file: 0
                 window: ''
                 text: ''
@@ -684,78 +684,6 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Proposed'}
-        default: {$ref: '#/components/responses/Problem'}
-  /v1/open-items/{aba}:
-    get:
-      operationId: getOpenItemsAba
-      tags: [cluster]
-      summary: List the payments that need an operator, with their dollars and the next command
-      description: Needs the role `read`.
-      parameters:
-      - name: aba
-        in: path
-        required: true
-        description: Routing number of the shard.
-        schema: {type: string, pattern: '^[0-9]{9}$'}
-      - name: stale
-        in: query
-        required: false
-        description: Read from any replica, without a quorum; the answer may be out of date.
-        schema: {type: boolean}
-      responses:
-        '200':
-          description: A shard's open items.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/OpenItemList'}
-              example:
-                v: 1
-                open_items:
-                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T09:52:57.190Z', text: 1
-                    exception ($123.45) in returns or NOCs that need review, why: '', command: shardgate exceptions list 123000000}
-        default: {$ref: '#/components/responses/Problem'}
-  /v1/open-items/{aba}/{id}/acknowledge:
-    post:
-      operationId: postOpenItemsAbaIdAcknowledge
-      tags: [cluster]
-      summary: End an open item whose cause stays
-      description: Needs the role `release`.
-      parameters:
-      - name: aba
-        in: path
-        required: true
-        description: Routing number of the shard.
-        schema: {type: string, pattern: '^[0-9]{9}$'}
-      - name: id
-        in: path
-        required: true
-        description: ID of the item in 'open-items list'.
-        schema: {type: string}
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [reason]
-              properties:
-                reason: {type: string, description: Why nothing more is to be done.}
-            example: {reason: asked for by treasury}
-      responses:
-        '200':
-          description: A change to a shard that is committed.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/Done'}
-              example:
-                v: 1
-                outcome: done
-                index: 144
-                file: 0
-                window: ''
-                text: ''
-                payments: {entries: 1, debit_cents: 0, credit_cents: 121}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/refuse:
     post:
@@ -791,7 +719,79 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 33, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 34, file: 0, window: '', text: ''}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/open-items/{aba}:
+    get:
+      operationId: getOpenItemsAba
+      tags: [cluster]
+      summary: List the payments that need an operator, with their dollars and the next command
+      description: Needs the role `read`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      - name: stale
+        in: query
+        required: false
+        description: Read from any replica, without a quorum; the answer may be out of date.
+        schema: {type: boolean}
+      responses:
+        '200':
+          description: A shard's open items.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/OpenItemList'}
+              example:
+                v: 1
+                open_items:
+                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T11:59:08.931Z', text: 1
+                    exception ($123.45) in returns or NOCs that need review, why: '', command: shardgate exceptions list 123000000}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/open-items/{aba}/{id}/acknowledge:
+    post:
+      operationId: postOpenItemsAbaIdAcknowledge
+      tags: [cluster]
+      summary: Close an open item that needs no further action
+      description: Needs the role `release`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      - name: id
+        in: path
+        required: true
+        description: ID of the item in 'open-items list'.
+        schema: {type: string}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason: {type: string, description: Why it needs no further action.}
+            example: {reason: asked for by treasury}
+      responses:
+        '200':
+          description: A change to a shard that is committed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Done'}
+              example:
+                v: 1
+                outcome: done
+                index: 146
+                file: 0
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 121}
         default: {$ref: '#/components/responses/Problem'}
   /v1/ledger/{aba}:
     get:
@@ -906,8 +906,8 @@ paths:
               example:
                 v: 1
                 windows:
-                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T09:53:06.436Z', manual: true, late: false,
-                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 203, upload_by: null}
+                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T11:59:15.727Z', manual: true, late: false,
+                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 207, upload_by: null}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -940,7 +940,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 51, file: 0, window: M1, text: ''}
+              example: {v: 1, outcome: done, index: 52, file: 0, window: M1, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/hold:
     post:
@@ -973,7 +973,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 218, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 223, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/release:
     post:
@@ -1004,7 +1004,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 227, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 230, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1107,7 +1107,7 @@ paths:
                 batches: 1
                 debit_cents: 0
                 credit_cents: 121
-                sha256: e48c98c5936bccc17e1950bd4a8ee643f378bb16ea2d2560febd4b2bbcd182e1
+                sha256: 357bb2acea98abf8e9f0ef238c6225819f4d624861f55a5ff00ee8dd48ab0509
                 attempts: 2
                 built_by: n1
                 uploaded_at: null
@@ -1118,7 +1118,7 @@ paths:
                 v: 1
                 modifier: C
                 creation_date: '2026-12-27'
-                creation_time: 09:53
+                creation_time: '11:59'
                 size_bytes: 950
                 encrypted_bytes: null
                 encrypted_sha256: null
@@ -1128,10 +1128,10 @@ paths:
                 offsets: 0
                 trace_start: 17
                 settings_version: 7
-                sealed_at: '2026-12-27T09:53:00.781Z'
+                sealed_at: '2026-12-27T11:59:11.643Z'
                 sealed_index: 130
                 events_from: 71
-                attempt: 148
+                attempt: 150
                 claimed_by: n1
                 term: 2
                 cancel_wanted: false
@@ -1197,7 +1197,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 224
+                index: 227
                 file: 5
                 window: ''
                 text: ''
@@ -1246,7 +1246,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612270953C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
+              example: "101 123000000 1230000002612271159C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
                 \                   1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021  \
                 \     GOLDIE LOCKS            0123000000000017\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -1287,10 +1287,10 @@ paths:
                 batches: 2
                 debit_cents: 103
                 credit_cents: 652
-                sha256: 771050fe6c1fe4c169f67381864c674fad911c7dd5d04e32f35d38ec228eaa91
+                sha256: 8c5628ac375b7f4d6b574142751fcadf735af9693258fa6d88470ab8fd3d8f43
                 attempts: 1
                 built_by: n1
-                uploaded_at: '2026-12-27T09:52:56.699Z'
+                uploaded_at: '2026-12-27T11:59:08.664Z'
                 upload_by: null
                 overdue: false
                 confirmation: null
@@ -1299,7 +1299,7 @@ paths:
                 ok: true
                 size_bytes: 1900
                 checks:
-                - {check: 'this replica''s bytes, kept or built from its rows: size and SHA-256 as sealed', ok: true, text: ''}
+                - {check: this replica's copy (stored or rebuilt) has the sealed size and SHA-256, ok: true, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/totals:
     get:
@@ -1382,7 +1382,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 215, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 221, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/release:
     post:
@@ -1417,7 +1417,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 221, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 225, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1428,7 +1428,7 @@ paths:
     post:
       operationId: postFilesAbaFileTake
       tags: [files]
-      summary: Fence a file and download it, to deliver it by hand when the bank's server is down
+      summary: Block a file's upload and download it, to deliver it by hand when the bank's server is down
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -1463,7 +1463,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 208
+                index: 213
                 file: 5
                 window: ''
                 text: ''
@@ -1516,7 +1516,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 155
+                index: 157
                 file: 3
                 window: ''
                 text: ''
@@ -1564,7 +1564,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 197
+                index: 201
                 file: 4
                 window: ''
                 text: ''
@@ -1615,7 +1615,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 140, file: 3, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 142, file: 3, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1660,7 +1660,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 146
+                index: 148
                 file: 3
                 window: ''
                 text: ''
@@ -1709,7 +1709,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 159
+                index: 161
                 file: 3
                 window: ''
                 text: ''
@@ -1809,10 +1809,10 @@ paths:
               example:
                 v: 1
                 returns:
-                - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: 'the return is dishonored: it came too late', side: debit,
-                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T09:52:57.190Z', inbound: 2, line: 3, trace_number: '121042880000042',
-                  original_trace_number: '121042880000007', fault: unknown_trace, why: no payment of this routing number has its trace number,
-                  advice: 'if our bank''s return was right, insist within two banking days (''returns contest''); else book it by hand'}
+                - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: Untimely Return, side: debit, amount: 12345, settled: '2026-12-28',
+                  time: '2026-12-27T11:59:08.931Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
+                  fault: unknown_trace, why: no payment of this routing number has that trace number, advice: 'if your bank''s return was correct,
+                    contest the dishonor within two banking days with ''shardgate returns contest''. Otherwise, book it manually'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -1849,8 +1849,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Item'}
-              example: {item: 1, kind: return, state: matched, transfer: T0000001, code: R03, reason: 'no account, or not this receiver''s', side: credit,
-                amount: 101, settled: '2026-12-27', time: '2026-12-27T09:52:56.945Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
+              example: {item: 1, kind: return, state: matched, transfer: T0000001, code: R03, reason: No Account/Unable to Locate Account, side: credit,
+                amount: 101, settled: '2026-12-27', time: '2026-12-27T11:59:08.873Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
                 v: 1, inbound_name: RET1.ach, records: read, account: '******', name: GOLDIE LOCKS, individual_id: T0000001, rdfi: 091000019,
                 account_type: checking, information: ''}
         default: {$ref: '#/components/responses/Problem'}
@@ -1997,8 +1997,8 @@ paths:
               example:
                 v: 1
                 changes:
-                - {item: 3, kind: change, state: matched, transfer: T0000006, code: C01, reason: the account number is another one, side: credit,
-                  amount: 0, settled: '2026-12-27', time: '2026-12-27T09:52:56.945Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
+                - {item: 3, kind: change, state: matched, transfer: T0000006, code: C01, reason: Incorrect DFI Account Number, side: credit, amount: 0,
+                  settled: '2026-12-27', time: '2026-12-27T11:59:08.873Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -2038,10 +2038,10 @@ paths:
               example:
                 v: 1
                 exceptions:
-                - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: 'the return is dishonored: it came too late', side: debit,
-                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T09:52:57.190Z', inbound: 2, line: 3, trace_number: '121042880000042',
-                  original_trace_number: '121042880000007', fault: unknown_trace, why: no payment of this routing number has its trace number,
-                  advice: 'if our bank''s return was right, insist within two banking days (''returns contest''); else book it by hand'}
+                - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: Untimely Return, side: debit, amount: 12345, settled: '2026-12-28',
+                  time: '2026-12-27T11:59:08.931Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
+                  fault: unknown_trace, why: no payment of this routing number has that trace number, advice: 'if your bank''s return was correct,
+                    contest the dishonor within two banking days with ''shardgate returns contest''. Otherwise, book it manually'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -2164,8 +2164,8 @@ paths:
               example:
                 v: 1
                 inbound:
-                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 771050fe6c1fe4c169f67381864c674fad911c7dd5d04e32f35d38ec228eaa91,
-                  changed_at: null, begun_at: '2026-12-27T09:52:57.463Z', ended_at: '2026-12-27T09:52:57.490Z', removed_at: null, lines: 20, items: 8,
+                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 8c5628ac375b7f4d6b574142751fcadf735af9693258fa6d88470ab8fd3d8f43,
+                  changed_at: null, begun_at: '2026-12-27T11:59:09.104Z', ended_at: '2026-12-27T11:59:09.147Z', removed_at: null, lines: 20, items: 8,
                   odd: 0, same_as: null, by: user/admin, reason: ''}
                 next: 1
                 more: false
@@ -2191,7 +2191,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612270952A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
+            example: "101 123000000 1230000002612271159A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
               \                 1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001      \
               \ GOLDIE LOCKS            1091000017700001\n"
       responses:
@@ -2200,8 +2200,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 0dbcfae39fa3668b2e232c9f30202e66e75522deaa30dd1cd1b145c3d29ea672,
-                changed_at: null, begun_at: '2026-12-27T09:52:56.911Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
+              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: c649a16aa26412f7816f3387d0d176986c2fdfe8735a3762fe5f281e7abc51b7,
+                changed_at: null, begun_at: '2026-12-27T11:59:08.842Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
                 by: user/admin, reason: '', v: 1}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
@@ -2237,8 +2237,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 0dbcfae39fa3668b2e232c9f30202e66e75522deaa30dd1cd1b145c3d29ea672,
-                changed_at: null, begun_at: '2026-12-27T09:52:56.911Z', ended_at: '2026-12-27T09:52:56.945Z', removed_at: null, lines: 20, items: 3,
+              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: c649a16aa26412f7816f3387d0d176986c2fdfe8735a3762fe5f281e7abc51b7,
+                changed_at: null, begun_at: '2026-12-27T11:59:08.842Z', ended_at: '2026-12-27T11:59:08.873Z', removed_at: null, lines: 20, items: 3,
                 odd: 1, same_as: null, by: user/admin, reason: '', v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/inbound/{aba}/{file}/bytes:
@@ -2274,7 +2274,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612270952A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
+              example: "101 123000000 1230000002612271159A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
                 \                   1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001  \
                 \     GOLDIE LOCKS            1091000017700001\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -2357,16 +2357,16 @@ paths:
                 answered_by: n1
                 health: degraded
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:23552', client: 'tcp://127.0.0.1:23313', version: 0.3.0,
-                  started: '2026-12-27T09:52:52.101Z', age_ms: 0, identity: f460d5307bc3ec4e6fb568d11f545c21, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: d924f9b4435d, catalog_version: 7,
-                  catalog: 017b55cf6739, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:24178', client: 'tcp://127.0.0.1:25803', version: 0.3.0,
+                  started: '2026-12-27T11:59:04.540Z', age_ms: 0, identity: ebb9d3382c0140f8c1dbf0d38a420eaa, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: bfd39be42df4, catalog_version: 7,
+                  catalog: a67d63d88c0e, differs: ''}
                 shards: {total: 2, without_leader: 0}
                 uploads: {files: 0, sent_bytes: 0, size_bytes: 0}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 attention:
-                - {kind: pace, subject: n1, text: 'a loop turn of lane 0 used 28 ms of CPU within the last two minutes, and all shards of the
-                    lane waited: ''shardgate nodes show n1'' has the figures', count: 1}
+                - {kind: pace, subject: n1, text: 'a loop turn on lane 0 used 34 ms of CPU in the last two minutes, which delayed every shard
+                    on that lane. See ''shardgate nodes show n1''', count: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/doctor:
     get:
@@ -2385,7 +2385,7 @@ paths:
                 cluster: test
                 node: n1
                 findings:
-                - {state: OK, check: version, text: '0.3.0, at level 3, as the nodes that this one hears'}
+                - {state: OK, check: version, text: '0.3.0 with format version 3, the same as every reachable node'}
         default: {$ref: '#/components/responses/Problem'}
   /v1/events/{aba}:
     get:
@@ -2425,10 +2425,10 @@ paths:
                 events:
                 - cursor: 1
                   index: 3
-                  time: '2026-12-27T09:52:54.598Z'
+                  time: '2026-12-27T11:59:06.822Z'
                   kind: level.changed
                   subject: '123000000'
-                  text: level 3
+                  text: upgraded to format version 3
                   fields: {}
                 next: 115
                 more: false
@@ -2466,9 +2466,9 @@ paths:
 
                 event: transfer.returned
 
-                data: {"cursor":38,"index":70,"time":"2026-12-27T09:52:56.945Z","kind":"transfer.returned","subject":"T0000001","text":"it came
-                back: no account, or not this receiver''s (R03), a credit of 1.01, settled on 2026-12-27; item 1","fields":{"code":"R03","reason":"no
-                account, or not this receiver''s","side":"credit","amount":101,"settled":"2026-12-27","item":1,"inbound":1},"status":"returned","transfer_id":"T0000001","trace_number":"123000000000001","routing_number":"123000000"}
+                data: {"cursor":38,"index":70,"time":"2026-12-27T11:59:08.873Z","kind":"transfer.returned","subject":"T0000001","text":"the credit
+                of $1.01 was returned with R03 (No Account/Unable to Locate Account), settled on 2026-12-27; item 1","fields":{"code":"R03","reason":"No
+                Account/Unable to Locate Account","side":"credit","amount":101,"settled":"2026-12-27","item":1,"inbound":1},"status":"returned","transfer_id":"T0000001","trace_number":"123000000000001","routing_number":"123000000"}
 
                 '
               x-data-schema: {$ref: '#/components/schemas/StreamEvent'}
@@ -2571,7 +2571,7 @@ paths:
 
                 # TYPE shardgate_build_info gauge
 
-                shardgate_build_info{version="0.3.0",build="d924f9b4435d",level="3"} 1
+                shardgate_build_info{version="0.3.0",build="bfd39be42df4",level="3"} 1
 
                 '
         default: {$ref: '#/components/responses/Problem'}
@@ -2612,7 +2612,7 @@ paths:
                 v: 1
                 answered_by: n1
                 shards:
-                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 233, applied_index: 233, pending_entries: 3, pending_debit_cents: 0,
+                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 236, applied_index: 236, pending_entries: 3, pending_debit_cents: 0,
                   pending_credit_cents: 12641, held_entries: 2, state: ok, why: '', next_close: null}
                 elsewhere: ['123000013']
                 next: 123000000
@@ -2622,7 +2622,7 @@ paths:
     get:
       operationId: getShardsAba
       tags: [cluster]
-      summary: Show a shard's replicas, pending payments, next cutoff and uploads
+      summary: Show a shard's replicas, leader changes, next cutoff and waiting files
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -2646,13 +2646,14 @@ paths:
                 routing_number: '123000000'
                 leader: n1
                 term: 2
-                commit_index: 219
+                commit_index: 224
                 replicas:
-                - {node: n1, role: leader, match_index: 219, lag: 0, state: ok}
+                - {node: n1, role: leader, match_index: 224, lag: 0, state: ok, term: 2, last_index: 224, commit_index: 224, applied_index: 224,
+                  lane: 0}
                 next_window: null
                 uploads:
-                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T10:53:06.969Z', sent_bytes: 1900, size_bytes: 1900}
-                applied_index: 219
+                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T12:59:16.234Z', sent_bytes: 1900, size_bytes: 1900}
+                applied_index: 224
                 pending: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 totals:
@@ -2661,7 +2662,7 @@ paths:
                   cancelled: {entries: 5, debit_cents: 0, credit_cents: 591}
                 overdue: []
                 holds:
-                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T09:53:06.036Z', until: '2026-12-27T13:53:06.036Z'}
+                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T11:59:15.657Z', until: '2026-12-27T15:59:15.657Z'}
                 endpoint_class: full
                 endpoint_class_since: null
                 endpoint_class_why: ''
@@ -2669,8 +2670,18 @@ paths:
                 settings_version: 7
                 level: 3
                 retention_days: 2557
-                kept_since: '2026-12-27T09:52:56.622Z'
+                kept_since: '2026-12-27T11:59:08.625Z'
                 removed_files: 0
+                node: n1
+                zone: UTC
+                next_cutoff: null
+                waiting:
+                - {file: 5, state: sealed, entries: 1, debit_cents: 0, credit_cents: 122, window: 2026-12-27 M5, upload_by: null, why: an operator
+                    paused its upload. See the holds}
+                waiting_count: 1
+                leader_changes:
+                - {term: 2, time: '2026-12-27T11:59:06.815Z', leader: n1, from: null, cause: startup, text: election after the shard or its nodes
+                    started}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postShardsAba
@@ -2756,8 +2767,8 @@ paths:
                 applied: true
                 version: 10
                 changes: [~ shard 123000039]
-                warnings: ['shard 123000039 takes no new payments from then on; those that are pending still go to the bank with its next windows,
-                    and what is there stays for its retention: ''shardgate shards show 123000039''']
+                warnings: ['shard 123000039 will accept no new payments. Its pending payments still go to the bank in its next windows, and its
+                    data is kept for the retention period. See ''shardgate shards show 123000039''']
                 shards: ['123000039']
                 differences:
                 - ['+ retired: true']
@@ -2801,7 +2812,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 199, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 203, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/shards/{aba}/release:
     post:
@@ -2832,7 +2843,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 229, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 232, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -3253,7 +3264,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ReplicaRebuild'}
-              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 23}
+              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 149}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations:
     get:
@@ -3270,9 +3281,9 @@ paths:
               example:
                 v: 1
                 operations:
-                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T09:53:35.353Z',
-                  ended: null, groups: 2, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: 0 of 2 groups are ready
-                    to take it in, by: user/admin, reason: asked for by treasury}
+                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T11:59:43.721Z',
+                  ended: null, groups: 2, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: 0 of 2 Raft groups are
+                    ready to add the node, by: user/admin, reason: asked for by treasury}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations/{operation}:
     get:
@@ -3292,9 +3303,9 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Operation'}
-              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T09:53:30.536Z',
-                ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: n4 is added to the group,
-                by: user/admin, reason: asked for by treasury, v: 1}
+              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T11:59:37.971Z',
+                ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: waiting for a report from
+                  the shard's leader, by: user/admin, reason: asked for by treasury, v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations/{operation}/cancel:
     post:
@@ -3423,10 +3434,10 @@ paths:
                 answered_by: n1
                 sees_all: true
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:23552', client: 'tcp://127.0.0.1:23313', version: 0.3.0,
-                  started: '2026-12-27T09:52:52.101Z', age_ms: 0, identity: f460d5307bc3ec4e6fb568d11f545c21, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: d924f9b4435d, catalog_version: 7,
-                  catalog: 017b55cf6739, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:24178', client: 'tcp://127.0.0.1:25803', version: 0.3.0,
+                  started: '2026-12-27T11:59:04.540Z', age_ms: 0, identity: ebb9d3382c0140f8c1dbf0d38a420eaa, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: bfd39be42df4, catalog_version: 7,
+                  catalog: a67d63d88c0e, differs: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node:
     get:
@@ -3446,12 +3457,12 @@ paths:
                 leaders: 1
                 replicas: 1
                 stopped: 0
-                peer: tcp://127.0.0.1:23552
-                client: tcp://127.0.0.1:23313
+                peer: tcp://127.0.0.1:24178
+                client: tcp://127.0.0.1:25803
                 version: 0.3.0
-                started: '2026-12-27T09:52:52.101Z'
+                started: '2026-12-27T11:59:04.540Z'
                 age_ms: 0
-                identity: f460d5307bc3ec4e6fb568d11f545c21
+                identity: ebb9d3382c0140f8c1dbf0d38a420eaa
                 drained: false
                 id: 1
                 zone: ''
@@ -3461,21 +3472,21 @@ paths:
                 behind_ms: null
                 level_min: 1
                 level_max: 3
-                build: d924f9b4435d
+                build: bfd39be42df4
                 catalog_version: 7
-                catalog: 017b55cf6739
+                catalog: a67d63d88c0e
                 differs: ''
                 v: 1
                 cluster: test
                 lanes: 1
                 own_lanes: []
                 pace:
-                - {lane: 0, what: loop turn, since: start, count: 4706, p50_us: 37, p99_us: 73727, max_us: 173450, cpu_p99_us: 18431, cpu_max_us: 28557}
+                - {lane: 0, what: loop turn, since: start, count: 4744, p50_us: 57, p99_us: 63487, max_us: 134190, cpu_p99_us: 29695, cpu_max_us: 34266}
                 journals:
-                - {lane: 0, records: 419, bytes: 1679360, flushes: 410, waiting: 0, size_bytes: 4194304}
-                clock_ahead_ms: 3
+                - {lane: 0, records: 422, bytes: 1667072, flushes: 407, waiting: 0, size_bytes: 4194304}
+                clock_ahead_ms: 9
                 disks:
-                - {lane: 0, free_bytes: 68719112192}
+                - {lane: 0, free_bytes: 68719108096}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node/log:
     get:
@@ -3493,7 +3504,7 @@ paths:
                 v: 1
                 cluster: test
                 node: n1
-                lines: ['2026-12-27T09:52:52.106Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
+                lines: ['2026-12-27T11:59:04.556Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
         default: {$ref: '#/components/responses/Problem'}
   /v1/nodes/{node}:
     post:
@@ -3574,7 +3585,7 @@ paths:
                 v: 1
                 applied: false
                 version: 38
-                changes: ['~ node n4, at uv://127.0.0.1:24692, for clients at tcp://127.0.0.1:25440']
+                changes: ['~ node n4, at uv://127.0.0.1:23918, for clients at tcp://127.0.0.1:31451']
                 warnings: []
                 shards: []
                 operation: op-38
@@ -3617,7 +3628,7 @@ paths:
                 v: 1
                 applied: false
                 version: 40
-                changes: ['~ node n4, at uv://127.0.0.1:24692, for clients at tcp://127.0.0.1:25440']
+                changes: ['~ node n4, at uv://127.0.0.1:23918, for clients at tcp://127.0.0.1:31451']
                 warnings: []
                 shards: []
                 operation: op-40
@@ -3758,7 +3769,7 @@ paths:
     get:
       operationId: getUpgrade
       tags: [cluster]
-      summary: Show the format level in force, and what an upgrade is waiting for
+      summary: Show the current format version, and what an upgrade is waiting for
       description: Needs the role `read`.
       responses:
         '200':
@@ -3775,13 +3786,13 @@ paths:
                 finalized_by_itself: null
                 waits_for: ''
                 nodes:
-                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T09:52:52.101Z', files_missing: 0, shards: ''}
+                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T11:59:04.540Z', files_missing: 0, shards: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/upgrade/finalize:
     post:
       operationId: postUpgradeFinalize
       tags: [cluster]
-      summary: Switch to the newest format level; nodes cannot be downgraded afterward
+      summary: Switch to the newest format version; nodes cannot be downgraded afterward
       description: Needs the role `configure`.
       requestBody:
         required: false
@@ -3916,7 +3927,7 @@ paths:
               example:
                 v: 1
                 versions:
-                - {version: 8, time: '2026-12-27T09:53:21.056Z', by: user/admin, objects: 1, changed: calendar weekdays}
+                - {version: 8, time: '2026-12-27T11:59:30.166Z', by: user/admin, objects: 1, changed: calendar weekdays}
         default: {$ref: '#/components/responses/Problem'}
   /v1/config/versions/{version}:
     get:
@@ -4004,7 +4015,8 @@ paths:
                 applied: false
                 version: 8
                 changes: []
-                warnings: ['what came later stays (1, the first is calendar weekdays): nothing uses it that did not then']
+                warnings: ['objects added after that version are kept (1 in total, starting with calendar weekdays), but the restored settings
+                    do not use them']
                 shards: []
                 differences: []
                 objects: []
@@ -4043,8 +4055,8 @@ paths:
                 answered_by: n1
                 endpoints:
                 - {name: bank-123000000, kind: directory, shards: 1, drop_dir: bank/123000000/inbox, staging_dir: bank/123000000/staging, node: n1,
-                  class: full, class_since: '2026-12-27T09:52:54.657Z', why: '', reachable: true, reachable_since: '2026-12-27T09:52:54.639Z',
-                  probed_at: '2026-12-27T09:53:05.943Z', free_bytes: 80267354112, key: null, key_until: null, requests: 270, p50_us: 16383, p99_us: 77823,
+                  class: full, class_since: '2026-12-27T11:59:06.847Z', why: '', reachable: true, reachable_since: '2026-12-27T11:59:06.838Z',
+                  probed_at: '2026-12-27T11:59:16.963Z', free_bytes: 78942531584, key: null, key_until: null, requests: 286, p50_us: 14847, p99_us: 51199,
                   trial: null, last_failure_at: null, last_failure: ''}
                 next: 2
                 more: false
@@ -4075,11 +4087,13 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T09:52:54.657Z', why: '', reachable: true, reachable_since: '2026-12-27T09:53:17.937Z',
-                  probed_at: '2026-12-27T09:53:17.867Z', free_bytes: 80282095616, key: null, key_until: null, requests: 289, p50_us: 17407, p99_us: 77823,
-                  trial: null, last_failure_at: '2026-12-27T09:53:17.927Z', last_failure: 'a directory has no keys: this is for endpoints at servers'}
+                - {node: n1, class: full, class_since: '2026-12-27T11:59:06.847Z', why: '', reachable: false, reachable_since: '2026-12-27T11:59:28.115Z',
+                  probed_at: '2026-12-27T11:59:28.069Z', free_bytes: 78858579968, key: null, key_until: null, requests: 296, p50_us: 14335, p99_us: 51199,
+                  trial: null, last_failure_at: '2026-12-27T11:59:28.115Z', last_failure: a directory endpoint has no host keys. Only SFTP endpoints
+                    have them}
                 failures:
-                - {node: n1, time: '2026-12-27T09:53:17.927Z', request: keys, text: 'a directory has no keys: this is for endpoints at servers'}
+                - {node: n1, time: '2026-12-27T11:59:28.115Z', request: keys, text: a directory endpoint has no host keys. Only SFTP endpoints
+                    have them}
         default: {$ref: '#/components/responses/Problem'}
   /v1/endpoints/{endpoint}/probe:
     post:
@@ -4115,8 +4129,8 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T09:52:54.657Z', why: '', reachable: true, reachable_since: '2026-12-27T09:52:54.639Z',
-                  probed_at: '2026-12-27T09:53:17.867Z', free_bytes: 80282095616, key: null, key_until: null, requests: 286, p50_us: 17407, p99_us: 77823,
+                - {node: n1, class: full, class_since: '2026-12-27T11:59:06.847Z', why: '', reachable: true, reachable_since: '2026-12-27T11:59:06.838Z',
+                  probed_at: '2026-12-27T11:59:28.069Z', free_bytes: 78858579968, key: null, key_until: null, requests: 295, p50_us: 14335, p99_us: 51199,
                   trial: null, last_failure_at: null, last_failure: ''}
                 failures: []
         default: {$ref: '#/components/responses/Problem'}
@@ -4150,7 +4164,8 @@ paths:
                 v: 1
                 name: bank-123000000
                 nodes:
-                - {node: n1, type: null, fingerprint: null, pinned: null, key: null, why: 'a directory has no keys: this is for endpoints at servers'}
+                - {node: n1, type: null, fingerprint: null, pinned: null, key: null, why: a directory endpoint has no host keys. Only SFTP endpoints
+                    have them}
                 failures: []
         default: {$ref: '#/components/responses/Problem'}
   /v1/webhooks/{aba}:
@@ -4184,9 +4199,9 @@ paths:
                   cursor: 115
                   behind: 0
                   taken: 111
-                  taken_at: '2026-12-27T09:53:07.867Z'
+                  taken_at: '2026-12-27T11:59:17.845Z'
                   failing_since: null
-                  url: http://127.0.0.1:46247/events
+                  url: http://127.0.0.1:41869/events
                   kinds: []
                   form: events
                   why: ''
@@ -4220,7 +4235,7 @@ paths:
               additionalProperties: false
               properties:
                 from: {type: integer, format: int64, minimum: 0, description: 'Resend every event after this cursor (default: the events that
-                    were given up).'}
+                    could not be delivered).'}
                 reason: {type: string, description: Why they are sent again; recorded in the shard's events.}
             example: {reason: asked for by treasury, from: 115}
       responses:
@@ -4229,7 +4244,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 235, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 238, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/users:
     get:
@@ -4276,7 +4291,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: 6cf61a0fd2c4, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: a58a6198911d, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postUsersName
@@ -4444,7 +4459,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: 422c50c1e2fb, owner: service/payroll, expires: '2027-03-27', expired: false}
+                - {id: cef6026d85c5, owner: service/payroll, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postServicesName
@@ -4582,7 +4597,7 @@ paths:
               example:
                 v: 1
                 tokens:
-                - {id: 6cf61a0fd2c4, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: a58a6198911d, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
   /v1/tokens/{token}:
     delete:
@@ -4606,7 +4621,7 @@ paths:
                 v: 1
                 applied: true
                 version: 15
-                changes: ['- token 6cf61a0fd2c4']
+                changes: ['- token a58a6198911d']
                 warnings: []
                 shards: []
         '202':
@@ -4630,12 +4645,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 64984e61
+                - id: 324def4a
                   verb: users add
                   state: approved
                   by: user/admin
-                  made: '2026-12-27T09:53:27.821Z'
-                  expires: '2026-12-28T09:53:27.821Z'
+                  made: '2026-12-27T11:59:36.500Z'
+                  expires: '2026-12-28T11:59:36.500Z'
                   decided_by: user/bob
                   role: admin
                   changes: [+ user user/carol]
@@ -4661,15 +4676,15 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 123000000-247
+                - id: 123000000-250
                   verb: transfers release
                   state: rejected
                   by: user/admin
-                  made: '2026-12-27T09:53:26.930Z'
-                  expires: '2026-12-28T09:53:26.930Z'
+                  made: '2026-12-27T11:59:35.471Z'
+                  expires: '2026-12-28T11:59:35.471Z'
                   decided_by: user/bob
                   role: release
-                  changes: ['transfer T0000024: asked for by treasury']
+                  changes: ['payment T0000024: asked for by treasury']
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}:
     get:
@@ -4690,15 +4705,15 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Proposal'}
               example:
-                id: 123000000-247
+                id: 123000000-250
                 verb: transfers release
                 state: open
                 by: user/admin
-                made: '2026-12-27T09:53:26.930Z'
-                expires: '2026-12-28T09:53:26.930Z'
+                made: '2026-12-27T11:59:35.471Z'
+                expires: '2026-12-28T11:59:35.471Z'
                 decided_by: ''
                 role: release
-                changes: ['transfer T0000024: asked for by treasury']
+                changes: ['payment T0000024: asked for by treasury']
                 v: 1
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}/approve:
@@ -4727,7 +4742,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 254, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 257, file: 0, window: '', text: '', verb: transfers release}
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}/reject:
     post:
@@ -4755,7 +4770,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 250, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 253, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/audit:
     get:
@@ -4803,7 +4818,7 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 192, time: '2026-12-27T09:53:12.499Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
+                - {number: 192, time: '2026-12-27T11:59:22.213Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
                   routing_number: '123000000', subject: id=T0000023, reason: '', arguments: c7311b04679c3b1550e4cc493265bc1aae0a3bbcbfe0dd4fd93babe2a7c58ea0,
                   outcome: done, text: ''}
                 next: 1
@@ -4840,9 +4855,9 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 1, time: '2026-12-27T09:52:52.942Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
-                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: 7908830fa976e975, sequence: 1,
-                  act: 0, chain: 7f84f3da918b971002432a1379e456289afdfa6531b447006097246cc8beb9ac, record: 080110f9908cfc90d5ddf475180122026e3128cea9abb7ab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
+                - {number: 1, time: '2026-12-27T11:59:04.987Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
+                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: 05e933b76ede1863, sequence: 1,
+                  act: 0, chain: b2cd975d2573ba4f1ba17c7b36c30cf01d8e5cecda1972fd16c9e4404f5987fb, record: 08011085d2cfb9ebcdb78c63180122026e31289bbef9baab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
                 next: 193
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -4862,7 +4877,7 @@ paths:
                 v: 1
                 answered_by: n1
                 keys:
-                - {key: 1, state: retired, created: '2026-12-27T09:52:53.031Z', retired: '2026-12-27T09:53:23.911Z'}
+                - {key: 1, state: retired, created: '2026-12-27T11:59:05.379Z', retired: '2026-12-27T11:59:33.222Z'}
                 nodes:
                 - {node: n1, has: the key in use, done: true, left: 0}
         default: {$ref: '#/components/responses/Problem'}
@@ -4959,7 +4974,7 @@ paths:
               example:
                 v: 1
                 checked:
-                - {routing_number: '123000000', what: entries of the log, count: 233, ok: true, text: ''}
+                - {routing_number: '123000000', what: entries of the log, count: 236, ok: true, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/hash/{aba}:
     get:
@@ -4979,7 +4994,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Hash'}
-              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 233, applied_term: 2, digest: e9b4babeeb338763e44a01c48e333c13d41629ae4a5504d4d90fab45175059e4}
+              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 236, applied_term: 2, digest: 999091289564bc0fa31c5e1555eae207d231852a5a81e679b9dbc5ad905f9113}
         default: {$ref: '#/components/responses/Problem'}
   /v1/log/{aba}:
     get:
@@ -5017,10 +5032,10 @@ paths:
               example:
                 v: 1
                 first: 1
-                last: 233
+                last: 236
                 entries:
                 - {index: 1, term: 1, type: change, bytes: 48}
-                next: 234
+                next: 237
                 more: false
         default: {$ref: '#/components/responses/Problem'}
   /v1:
@@ -5075,16 +5090,17 @@ webhooks:
               type: events
               routing_number: '123000000'
               events:
-              - cursor: 54
-                index: 97
-                time: '2026-12-27T09:52:57.735Z'
-                kind: receiver.allowed
+              - cursor: 38
+                index: 70
+                time: '2026-12-27T11:59:08.873Z'
+                kind: transfer.returned
                 subject: T0000001
-                text: 'its account may be paid again: asked for by treasury, by user/admin'
-                fields: {item: 1, reason: asked for by treasury, by: user/admin}
+                text: the credit of $1.01 was returned with R03 (No Account/Unable to Locate Account), settled on 2026-12-27; item 1
+                fields: {code: R03, reason: No Account/Unable to Locate Account, side: credit, amount: 101, settled: '2026-12-27', item: 1, inbound: 1}
+                status: returned
                 transfer_id: T0000001
                 trace_number: '123000000000001'
-                id: 123000000-54
+                id: 123000000-38
       responses:
         2XX: {description: The receiver has taken the request. After any other answer it is sent again.}
   screening:
@@ -5120,9 +5136,9 @@ webhooks:
               type: screening
               routing_number: '123000013'
               transfers:
-              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T09:52:56.074Z',
+              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T11:59:07.810Z',
                 originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '7000012',
-                amount: 112, name: Goldie Locks, individual_id: T0000012, held_index: 8, held_why: it is being screened}
+                amount: 112, name: Goldie Locks, individual_id: T0000012, held_index: 8, held_why: the screening service has not answered yet}
       responses:
         2XX:
           description: The receiver has taken the request. After any other answer it is sent again.
@@ -5187,7 +5203,7 @@ webhooks:
                     batchControl: {id: '', serviceClassCode: 200, entryAddendaCount: 2, entryHash: 12300000, totalDebit: 0, totalCredit: 101,
                       companyIdentification: '1234567890', ODFIIdentification: 09100001, batchNumber: 1}
                   IATBatches: null
-                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: 0952,
+                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '1159',
                     fileIDModifier: A, immediateDestinationName: FABLE BANK, immediateOriginName: ACME ANVILS, referenceCode: ''}
                   fileControl: {id: '', batchCount: 4, blockCount: 2, entryAddendaCount: 8, entryHash: 49200000, totalDebit: 0, totalCredit: 102}
                 returns:
@@ -5227,17 +5243,17 @@ components:
             title: the payment was not accepted
             status: 422
             code: rejected
-            detail: 'rdfi: a routing number has exactly nine digits'
+            detail: 'rdfi: a routing number must have exactly nine digits'
             id: T0000002
             shard: '123000000'
             outcome: rejected
             index: 0
             line: 1
-            reason: 'rdfi: a routing number has exactly nine digits'
+            reason: 'rdfi: a routing number must have exactly nine digits'
             rule: check-digit
             field: rdfi
             errors:
-            - {rule: check-digit, field: rdfi, message: 'rdfi: a routing number has exactly nine digits'}
+            - {rule: check-digit, field: rdfi, message: 'rdfi: a routing number must have exactly nine digits'}
   schemas:
     Transfer:
       description: A payment to submit. The id is required unless the header Idempotency-Key gives it. A null means that the field is absent.
@@ -6129,6 +6145,8 @@ components:
         text: {type: string, description: 'A remark, or empty.'}
         payments: {$ref: '#/components/schemas/Money', description: The payments that it moves or decides.}
         dry_run: {type: boolean, description: True if nothing was changed.}
+        verb: {type: string, description: 'After an approval, the verb that was proposed.'}
+        next_step: {type: string, description: 'After an approval, what remains to be done. Absent if the change is complete.'}
     OpenItem:
       description: Money that has not moved as its sender expects, and needs an operator.
       type: object
@@ -7563,8 +7581,8 @@ components:
         node: {type: string, description: Its node.}
         role:
           type: string
-          enum: [leader, follower, standby]
-          description: Its role.
+          enum: [leader, follower, standby, voter]
+          description: Its role. Only a data directory says `voter`, because it cannot know who leads.
         match_index:
           type: [integer, 'null']
           format: int64
@@ -7575,8 +7593,73 @@ components:
           description: The number of entries that it lacks.
         state:
           type: string
-          enum: [ok, installing, rebuilding, unreachable]
-          description: Its state.
+          enum: [ok, installing, rebuilding, unreachable, offline]
+          description: Its state. Only a data directory says `offline`.
+        term:
+          type: [integer, 'null']
+          format: int64
+          description: Its Raft term. This key and those below are present for the answering node's replica. The command line adds them for each
+            replica that answers.
+        last_index:
+          type: [integer, 'null']
+          format: int64
+          description: The last index of its log.
+        commit_index:
+          type: [integer, 'null']
+          format: int64
+          description: Its commit index.
+        applied_index: {type: integer, format: int64, description: Its last applied index.}
+        lane: {type: integer, format: int64, description: The lane that it runs on.}
+        size_bytes:
+          type: [integer, 'null']
+          format: int64
+          description: The size of its log, rows and cached files. Only the command line asks for it.
+        size_is_partial: {type: boolean, description: 'Whether the replica was too large to count, so that `size_bytes` is a lower bound.'}
+    LeaderChange:
+      description: A change of a shard's leader, as a replica saw it.
+      type: object
+      required: [term, time, leader, from, cause, text]
+      properties:
+        term: {type: integer, format: int64, description: The Raft term.}
+        time: {type: string, format: date-time, description: When the replica learned of the new leader.}
+        leader: {type: string, description: The new leader.}
+        from:
+          type: [string, 'null']
+          description: The previous leader, if it is known.
+        cause:
+          type: string
+          enum: [unknown, startup, timeout, disconnected, handover, shutdown, drained, operator, pinned, preferred, spread, lane, slow, clock,
+            key, endpoint]
+          description: Why it changed. Only the previous leader knows every reason for a transfer, and other replicas may say `handover`.
+        text: {type: string, description: The cause in words.}
+    NextCutoff:
+      description: The next window to close.
+      type: object
+      required: [name, closes_at, pending]
+      properties:
+        name: {type: string, description: The window's name.}
+        closes_at: {type: string, format: date-time, description: Its cutoff.}
+        pending: {$ref: '#/components/schemas/Money', description: The shard's pending payments that are not held. Some may be due in a later
+            window.}
+    WaitingFile:
+      description: A file that is not at the bank yet, or a closed window whose files are not all built.
+      type: object
+      required: [file, state, window, upload_by, why]
+      properties:
+        file:
+          type: [integer, 'null']
+          format: int64
+          description: The file's number, or null for a window.
+        state: {type: string, description: 'The file''s state, or `closed` for a window.'}
+        entries: {type: integer, format: int64, description: The number of entries in the file.}
+        debit_cents: {type: integer, format: int64, description: Its total debits.}
+        credit_cents: {type: integer, format: int64, description: Its total credits.}
+        window: {type: string, description: The day and name of its window.}
+        upload_by:
+          type: [string, 'null']
+          format: date-time
+          description: When it must be at the bank.
+        why: {type: string, description: Why it waits.}
     Upload:
       description: An upload in progress.
       type: object
@@ -7665,7 +7748,7 @@ components:
       description: One shard. The keys that come from its settings are absent until it has them.
       type: object
       required: [v, routing_number, leader, term, commit_index, applied_index, replicas, next_window, uploads, pending, held, totals, overdue,
-        holds, endpoint_class, endpoint_class_since, endpoint_class_why]
+        holds, endpoint_class, endpoint_class_since, endpoint_class_why, node, zone, next_cutoff, waiting, waiting_count, leader_changes]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
         routing_number: {type: string, pattern: '^[0-9]{9}$', description: Its routing number.}
@@ -7721,6 +7804,26 @@ components:
           type: array
           items: {$ref: '#/components/schemas/ShardStream'}
           description: Its streams.
+        node:
+          type: [string, 'null']
+          description: The node that answered.
+        zone:
+          type: [string, 'null']
+          description: The time zone of its windows.
+        next_cutoff:
+          anyOf:
+          - {$ref: '#/components/schemas/NextCutoff'}
+          - {type: 'null'}
+          description: The next window to close.
+        waiting:
+          type: array
+          items: {$ref: '#/components/schemas/WaitingFile'}
+          description: The oldest 20 files that are not at the bank yet.
+        waiting_count: {type: integer, format: int64, description: The number of all such files.}
+        leader_changes:
+          type: [array, 'null']
+          items: {$ref: '#/components/schemas/LeaderChange'}
+          description: The last 8 leader changes, newest first, or null if their record is damaged.
     Leader:
       description: A shard's leader.
       type: object
@@ -8428,6 +8531,8 @@ components:
         proposal: {type: string, description: The id of the proposal that a second person must approve.}
         role: {$ref: '#/components/schemas/Role', description: The role needed to apply it. Only in a check.}
         four_eyes: {type: boolean, description: Whether applying it needs a second person. Only in a check.}
+        verb: {type: string, description: 'After an approval, the verb that was proposed.'}
+        next_step: {type: string, description: 'After an approval, what remains to be done. Absent if the change is complete.'}
     ConfigVersion:
       description: A version of the configuration.
       type: object
