@@ -400,6 +400,7 @@ FileDetails:
     sent_again: text The reason given for sending it again, or empty.
     reason: text Why it is on hold or abandoned, or empty.
     evidence: text? How Shardgate knows that the bank has it.
+    evidence_text: text? The same in plain words.
     totals_file: int? The file that reports its totals.
     totals_of: int? The file whose totals this one reports.
     waits_for: int? The file that must be uploaded first.

@@ -90,7 +90,9 @@ def test_causes_of_leader_changes():
         same(n3.wait_end(), 0, "status after SIGTERM")
         heir = c.leader(A)
         same(newest(show(c), 1), [("n3", heir.name, "shutdown")], "a shutdown")
-        check(("n2", third.name, "drained") in newest(show(c, "--data-dir", n3.dir), 8), "the stopped node's disk lacks the drain")
+        # Only n2 is sure to know of its drain before the transfer.
+        disk = newest(show(c, "--data-dir", n3.dir), 8)
+        check({("n2", third.name, "drained"), ("n2", third.name, "handover")} & set(disk), f"changes on the disk of n3: {disk}")
 
         n3.start()
         c.wait_up(n3)

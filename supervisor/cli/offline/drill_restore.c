@@ -14,13 +14,13 @@ static enum cli_exit tell(struct cli *c, struct aba shard, const struct refound_
     char aba[ABA_TEXT_SIZE];
     char time[TIME_TEXT_SIZE];
     uint64_t behind = last > r->applied ? last - r->applied : 0;
-    const char *text =
-        arena_printf(&c->arena,
-                     "restored the backup that %s took at %s (payments: %llu, time: %llu ms). A real restore "
-                     "would hold for review: payments %llu, files %llu. Log entries since the backup: %llu",
-                     r->head.node, time_text(r->head.taken_ms, time), (unsigned long long)r->accepted,
-                     (unsigned long long)took_ms, (unsigned long long)r->transfers,
-                     (unsigned long long)r->files, (unsigned long long)behind);
+    const char *text = arena_printf(
+        &c->arena,
+        "restore of the backup that %s took at %s succeeded (payments: %llu, time: %llu ms). A real restore "
+        "would hold for review: payments %llu, files %llu. Log entries since the backup: %llu",
+        r->head.node, time_text(r->head.taken_ms, time), (unsigned long long)r->accepted,
+        (unsigned long long)took_ms, (unsigned long long)r->transfers, (unsigned long long)r->files,
+        (unsigned long long)behind);
     cli_drill_note(c, shard, text);
     if (c->args.output == OUTPUT_TEXT) {
         struct bytes line = BYTES_NONE;

@@ -177,11 +177,12 @@ enum cli_exit cli_fail_err(const struct cli *c, enum sg_err err, struct span tex
     } else if (cli_exit_of(err) == CLI_UNREACHED && c->client != NULL) {
         (void)snprintf(
             advice, sizeof advice, "%s",
-            !client_is_connected(c->client, 0) ? "start a node, or give other addresses with --connect"
-            : c->verb->kind == REQUEST_STATUS  ? "check each node with 'shardgate ping ADDR'"
-                                               : "see which nodes are down with 'shardgate status'");
+            !client_is_connected(c->client, 0) ? "Start a node, or give other addresses with --connect"
+            : c->verb->kind == REQUEST_STATUS  ? "Check each node with 'shardgate ping ADDR'"
+                                               : "See which nodes are down with 'shardgate status'");
     }
-    return cli_fail_as(c, err, "%s%s%s", sentence, advice[0] == '\0' ? "" : ": ", advice);
+    const char *joint = advice[0] == '\0' ? "" : cli_exit_of(err) == CLI_UNKNOWN ? ": " : ". ";
+    return cli_fail_as(c, err, "%s%s%s", sentence, joint, advice);
 }
 
 bool cli_aba(const struct cli *c, const char *text, struct aba *out)

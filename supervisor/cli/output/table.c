@@ -473,6 +473,13 @@ static void record_walk(struct record *r, const char *prefix, const json_t *obje
         if (strcmp(key, "v") == 0 || is_rows || (r->omits_empty && is_empty(value))) {
             continue;
         }
+        /* A file's "evidence" keeps the wording of its audit record, and people get the plain one in its place. */
+        if (strcmp(key, "evidence") == 0 && json_object_get(object, "evidence_text") != NULL) {
+            continue;
+        }
+        if (strcmp(key, "evidence_text") == 0) {
+            key[strlen("evidence")] = '\0';
+        }
         /* Metadata is the client's: its keys mean nothing here. */
         if (json_is_object(value) && strcmp(key, "metadata") != 0) {
             record_walk(r, key, value);

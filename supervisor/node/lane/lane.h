@@ -233,8 +233,9 @@ void lane_order(struct shard_order *order);
 struct lane_history {
     struct leaders leaders;
     uint64_t election_term, transfer_term; /* The newest terms with a vote, and with a leadership transfer. */
-    uint64_t intent_term;                  /* This node is handing over the leadership of that term, */
-    enum leader_cause intent;              /* for this cause. */
+    uint64_t heard_term, heard_leader; /* The newest term in which a leader spoke to this node, and who. */
+    uint64_t intent_term;              /* This node is handing over the leadership of that term, */
+    enum leader_cause intent;          /* for this cause. */
     bool is_changed, is_writing;
     struct leaders writing; /* The job's copy. */
     struct writer_job job;
@@ -313,7 +314,7 @@ struct group_options lane_group_options(struct lane *l, uint64_t group);
 /* --- Leader changes and their causes (lane_history.c) ----------------------------------- */
 
 /* Call with each message for the slot, before its shard gets it. */
-void lane_history_hear(struct lane_slot *s, const struct message *m);
+void lane_history_hear(struct lane_slot *s, uint64_t from, const struct message *m);
 /* Call when this node starts a leadership transfer. */
 void lane_history_intend(struct lane_slot *s, enum leader_cause cause);
 /* Call when s->leader or s->term may have changed. */

@@ -45,11 +45,16 @@ static void write_done(struct writer_job *job, enum sg_err err)
     write_if_changed(s);
 }
 
-void lane_history_hear(struct lane_slot *s, const struct message *m)
+void lane_history_hear(struct lane_slot *s, uint64_t from, const struct message *m)
 {
     struct lane_history *h = &s->history;
 
-    if (m->kind == MESSAGE_TIMEOUT_NOW) {
+    if (m->kind == MESSAGE_APPEND_ENTRIES && m->append_entries.term >= s->term &&
+        m->append_entries.term != h->heard_term) {
+        h->heard_term = m->append_entries.term;
+        h->heard_leader = from;
+        lane_history_note(s); /* If the same node won again, the slot hears of no further change. */
+    } else if (m->kind == MESSAGE_TIMEOUT_NOW) {
         h->transfer_term = m->timeout_now.term + 1;
     } else if (m->kind == MESSAGE_REQUEST_VOTE && !m->request_vote.pre_vote) {
         h->election_term = m->request_vote.term;
@@ -96,7 +101,11 @@ void lane_history_note(struct lane_slot *s)
     struct lane_history *h = &s->history;
     const struct leader_change *last = h->leaders.count > 0 ? &h->leaders.changes[0] : NULL;
 
-    if (s->leader != 0 && (last == NULL || last->term < s->term)) {
+    /* A follower that votes in a new term still names the old leader until the new one speaks. */
+    bool is_confirmed = s->leader == s->lane->self->id ||
+                        (s->leader != 0 && s->leader == h->heard_leader && s->term == h->heard_term);
+
+    if (is_confirmed && (last == NULL || last->term < s->term)) {
         struct leader_change change = {.term = s->term,
                                        .time_ms = loop_wall_ms(s->lane->loop),
                                        .leader = (uint32_t)s->leader,

@@ -78,7 +78,7 @@ enum sg_err lane_slot_quiets(struct lane *l, uint64_t group, bool is_late, char 
         return err;
     }
     shard_stop(s->shard);
-    if (!shard_is_idle(s->shard)) {
+    if (!shard_is_idle(s->shard) || s->history.is_writing) {
         writer_flush(l->writer); /* The copy is made of what the store has committed. */
         return SG_BUSY;
     }

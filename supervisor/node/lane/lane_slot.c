@@ -75,7 +75,7 @@ static struct transport lane_slot_transport(struct lane_slot *s)
 void lane_slot_receive(struct lane_slot *s, uint64_t from, const struct message *m)
 {
     if (s->shard != NULL && !s->lane->leaving_stopped && (s->hears || !lane_slot_is_silent(s))) {
-        lane_history_hear(s, m);
+        lane_history_hear(s, from, m);
         shard_receive(s->shard, from, m);
     }
 }

@@ -145,6 +145,8 @@ static json_t *file_details(struct view *v, const struct file_row *f)
     view_add(o, "sent_again", view_text(f->resent));
     view_add(o, "reason", view_reason(f->reason));
     view_add(o, "evidence", f->state == FILE_UPLOADED ? json_string(file_evidence(f)) : json_null());
+    view_add(o, "evidence_text",
+             f->state == FILE_UPLOADED ? json_string(file_evidence_plain(f)) : json_null());
     view_add(o, "totals_file", f->totals_file == 0 ? json_null() : view_number(f->totals_file));
     view_add(o, "totals_of", f->totals_of == 0 ? json_null() : view_number(f->totals_of));
     view_add(o, "waits_for", f->waits_for == 0 ? json_null() : view_number(f->waits_for));

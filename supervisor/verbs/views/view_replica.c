@@ -54,10 +54,10 @@ static void add_size(struct rows *r, json_t *row)
 static bool add_stored_replicas(struct view *v, json_t *list)
 {
     struct applied_row applied;
-    struct group_status g;
+    struct group_status g = {.replicas_count = 0};
     enum sg_err err = applied_row_get(v->rows, &applied);
 
-    if (err != SG_OK || !group_roster(applied.conf, &g)) {
+    if (err != SG_OK || (applied.conf.n > 0 && !group_roster(applied.conf, &g))) {
         return view_fail(v, err != SG_OK ? err : SG_CORRUPT, "cannot read the shard's list of replicas");
     }
     for (size_t i = 0; i < g.replicas_count; i++) {

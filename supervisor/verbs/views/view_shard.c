@@ -170,12 +170,22 @@ static json_t *release_summary(const struct command *c)
                         c->release.payments ? "payments" : c->release.window);
 }
 
+static json_t *payments_summary(size_t count, const char *link, const char *what)
+{
+    return json_sprintf("%zu payment%s%s%s", count, view_plural(count), link, what);
+}
+
+static json_t *rekey_summary(const struct command *c)
+{
+    size_t count = c->rekey.ciphers_count;
+    return json_sprintf("%zu payment%s to key %u", count, view_plural(count), c->rekey.key);
+}
+
 static json_t *command_summary(const struct command *c)
 {
     switch (c->kind) {
     case COMMAND_SUBMIT:
-        return json_sprintf("%zu payment%s", c->submit.transfers_count,
-                            view_plural(c->submit.transfers_count));
+        return payments_summary(c->submit.transfers_count, "", "");
     case COMMAND_CANCEL:
         return view_text(c->cancel.id);
     case COMMAND_SCREEN:
@@ -208,8 +218,7 @@ static json_t *command_summary(const struct command *c)
     case COMMAND_HOOK:
         return hook_summary(c);
     case COMMAND_QUARANTINE:
-        return json_sprintf("%zu payment%s of %s", c->quarantine.misfits_count,
-                            view_plural(c->quarantine.misfits_count), c->quarantine.window.name);
+        return payments_summary(c->quarantine.misfits_count, " of ", c->quarantine.window.name);
     case COMMAND_INBOUND:
     case COMMAND_RETURNS:
     case COMMAND_DECIDE:
@@ -231,8 +240,7 @@ static json_t *command_summary(const struct command *c)
     case COMMAND_REJECT:
         return view_number(c->proposal);
     case COMMAND_REKEY:
-        return json_sprintf("%zu payment%s to key %u", c->rekey.ciphers_count,
-                            view_plural(c->rekey.ciphers_count), c->rekey.key);
+        return rekey_summary(c);
     case COMMAND_EXPIRE:
         return expire_summary(c);
     case COMMAND_LEVEL:

@@ -74,7 +74,7 @@ static enum sg_err add_file(struct view *v, json_t *steps, const struct file_row
     }
     if (err == SG_OK && f->state == FILE_UPLOADED && !has_step(steps, "uploaded") &&
         !has_step(steps, "resolved")) {
-        step(steps, "uploaded", f->uploaded_ms, 0, span_str(file_evidence(f)));
+        step(steps, "uploaded", f->uploaded_ms, 0, span_str(file_evidence_plain(f)));
     }
     /* The texts of a file's events have its totals, which include the payments of others. */
     for (size_t i = first; v->submitter.n > 0 && i < json_array_size(steps); i++) {
