@@ -137,7 +137,7 @@ def test_a_payment_and_a_file_are_held_for_a_time():
         c.run("transfers", "hold", A, ids[2], "--reason", "a moment", "--ttl", "1s")
         until("its time is over", lambda: held(c) == set(ids[:2]))
         same(["held_until" in c.ask("transfers", "show", i, "--shard", A) for i in ids[:2]], [True, False], "ends")
-        check(any("held for a time" in t["text"] for t in c.signs()), "status tells of the one that will go")
+        check(any("will be released automatically at" in t["text"] for t in c.signs()), "status tells of the one that will go")
 
         c.run("shards", "hold", A, "--reason", "a look at its files")
         c.run("windows", "close", A)

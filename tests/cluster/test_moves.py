@@ -33,7 +33,7 @@ def test_replicas_and_nodes_move_under_load():
             same(replicas(c, A), ["n2", "n3", "n4"], "replicas after the move")
             n1.wait_log("replica.removed")
             again = c.run("replica", "move", A, "--from", "n1", "--to", "n4", to=[n1]).stdout
-            same(again, "it is so already: nothing was to be changed\n", "the same again")
+            same(again, "already done: nothing was changed\n", "the same again")
             refused = c.cli("replica", "remove", A, "n4")
             same(refused.returncode, 4, f"status of a removal that lowers what may fail: {refused.stderr}")
 
@@ -57,7 +57,7 @@ def test_replicas_and_nodes_move_under_load():
             same(done["state"], "done", "the removal")
             payments.go_on()
         told = [e["text"] for aba in (A, B) for e in c.ask("events", aba)["events"] if e["kind"] == "alert"]
-        same([text for text in told if "wrong rows" in text], [], "alerts about replicas that are only new")
+        same([text for text in told if "is being rebuilt from the leader" in text], [], "alerts about replicas that are only new")
         n3.kill()
         members = {n["name"]: n for n in c.ask("nodes", "list", to=[n5])["nodes"]}
         same(sorted(members), ["n1", "n2", "n4", "n5"], "nodes")

@@ -158,7 +158,7 @@ static bool has_attention(struct world *w, const char *kind, const char *text)
     bool found = false;
     assert_int_equal(duty_read_begin(&r, &w->kv, w->settings->shard.routing_number.n), SG_OK);
     assert_int_equal(state_files_open_work(&r.rows, &a, &files, &count), SG_OK);
-    assert_int_equal(state_attention(&r.rows, files, count, 0, &a, &list, &count), SG_OK);
+    assert_int_equal(state_attention_list(&r.rows, files, count, NULL, 0, &a, &list, &count), SG_OK);
     for (size_t i = 0; i < count; i++) {
         found = found || (strcmp(list[i].kind, kind) == 0 && strstr(list[i].text, text) != NULL);
     }

@@ -33,15 +33,17 @@ static void test_table(void **state)
     } rows[] = {
         {"no rules", 0, 0, 0, 900, false, false, NULL},
         {"its class", 1u << SEC_CCD | 1u << SEC_PPD, 0, 0, 0, false, false, NULL},
-        {"another class", 1u << SEC_CCD, 0, 0, 0, false, false, "sec: originator northwind may not send PPD"},
+        {"another class", 1u << SEC_CCD, 0, 0, 0, false, false,
+         "sec: originator northwind is not allowed to send PPD"},
         {"a list without it has no class that is passed on", 1u << SEC_IAT, 0, 0, 0, false, false,
-         "sec: originator northwind may not send PPD"},
+         "sec: originator northwind is not allowed to send PPD"},
         {"its side", 0, 1u << SIDE_CREDIT, 0, 0, false, false, NULL},
         {"the other side", 0, 1u << SIDE_DEBIT, 0, 0, false, false,
-         "side: originator northwind may not send a credit"},
+         "side: originator northwind is not allowed to send a credit"},
         {"what takes back may always", 1u << SEC_CCD, 1u << SIDE_DEBIT, 1, 9, true, false, NULL},
         {"the last day", 0, 0, 30, 30, false, false, NULL},
-        {"a day too far", 0, 0, 30, 31, false, false, "max_ahead: 30d): today 2026-12-23 is the last one"},
+        {"a day too far", 0, 0, 30, 31, false, false,
+         "max_ahead: 30d). The latest date accepted today is 2026-12-23"},
         {"no date", 0, 0, 1, 0, false, false, NULL},
         {"a past one", 0, 0, 1, -9, false, false, NULL},
         {"nobody knows what day it is", 0, 0, 30, 31, false, true, NULL},
@@ -74,7 +76,7 @@ static void test_retired(void **state)
     (void)state;
     s->shard.retired = true;
     assert_int_equal(admit(s, &t, DAY_NONE, why, sizeof why), SG_INVALID);
-    assert_non_null(strstr(why, "routing_number: it is retired"));
+    assert_non_null(strstr(why, "routing_number: this routing number is retired"));
     t.reverses = span_str("t0"); /* The bank has that one. */
     assert_int_equal(admit(s, &t, DAY_NONE, why, sizeof why), SG_OK);
 }

@@ -296,10 +296,10 @@ static void corrected_data_are_never_cut(void **state)
 static void test_reasons(void **state)
 {
     (void)state;
-    assert_string_equal(ach_reason_text(span_str("R01")), "insufficient funds");
+    assert_string_equal(ach_reason_text(span_str("R01")), "Insufficient Funds");
     assert_true(ach_reason_of(span_str("R10"))->is_long);
-    assert_string_equal(ach_reason_text(span_str("C01")), "the account number is another one");
-    assert_string_equal(ach_reason_text(span_str("R85")), "an international payment has a domestic code");
+    assert_string_equal(ach_reason_text(span_str("C01")), "Incorrect DFI Account Number");
+    assert_string_equal(ach_reason_text(span_str("R85")), "Incorrectly Coded Outbound International Payment");
     assert_string_equal(ach_reason_text(span_str("R99")), "");
     assert_string_equal(ach_reason_text(span_str("R1")), "");
 }

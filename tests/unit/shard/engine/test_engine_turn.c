@@ -198,7 +198,7 @@ static void what_is_committed_is_not_replaced(void **state)
             assert_int_equal(rig_status(r).last_index, 3);
         } else {
             assert_int_equal(r->failed, SG_CONFLICT);
-            assert_non_null(strstr(r->why, "entry 3 is committed"));
+            assert_non_null(strstr(r->why, "overwrite committed entry 3"));
         }
         r->group->commit = 1;
         rig_free(r);

@@ -146,9 +146,9 @@ static const struct {
 static void go_all_the_way(struct rig *r)
 {
     struct bank_request q = ask(r, BANK_PROBE, "probe");
-    assert_text(q, BANK_OK, "FTP promises neither");
+    assert_text(q, BANK_OK, "FTP does not guarantee that a rename is atomic");
     assert_int_equal(q.found, BANK_CLASS_HOLD);
-    assert_int_equal(strstr(q.text, "in clear") != NULL, r->endpoint.ftp.tls == FTP_TLS_NONE);
+    assert_int_equal(strstr(q.text, "sent unencrypted") != NULL, r->endpoint.ftp.tls == FTP_TLS_NONE);
     void *first = r->session;
     assert_non_null(first);
     assert_answer(ask(r, BANK_CREATE, "T"), BANK_OK);
@@ -226,7 +226,7 @@ static void test_what_comes_late_is_not_sent(void **state)
     r.endpoint.rename = RENAME_NONE;
     assert_int_equal(ask(&r, BANK_PROBE, "probe").found, BANK_CLASS_DIRECT);
     r.endpoint.rename = RENAME_POSIX;
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "rename: posix wants more");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "rename: posix is set, but the server lacks it");
     rig_release(&r);
 }
 
@@ -273,12 +273,12 @@ static void test_a_login_that_is_refused(void **state)
     write_secret(&r, "wrong", "open-sesame-not", 0600);
     r.endpoint.ftp.password = span_str("wrong");
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED,
-                "refused user anonymous: correct user, or the file wrong");
+                "rejected the login of user anonymous. Correct the user, or the password file wrong");
     r.endpoint.ftp.password = span_str("absent");
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "secret absent in secrets_dir: No such file");
     write_secret(&r, "open", FTPD_PASSWORD, 0644);
     r.endpoint.ftp.password = span_str("open");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "other users can't read");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "other users cannot read");
     write_secret(&r, "absent", FTPD_PASSWORD, 0600); /* A new file serves from the next connection on. */
     r.endpoint.ftp.password = span_str("absent");
     assert_answer(ask(&r, BANK_PROBE, "probe"), BANK_OK);
@@ -291,15 +291,15 @@ static void test_certificates(void **state)
     struct rig r;
     rig_make(&r, FTPD_VSFTPD, FTP_TLS_EXPLICIT, "");
     r.endpoint.ftp.ca = SPAN_NONE; /* Whom the system trusts. */
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "looking at the certificate of 127.0.0.1");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot verify the certificate of 127.0.0.1");
     ftpd_certificate(r.dir.path, "other", "IP:127.0.0.1", false);
     r.endpoint.ftp.ca = span_str("other.crt");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "looking at the certificate of 127.0.0.1");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot verify the certificate of 127.0.0.1");
     r.endpoint.ftp.ca = span_str("absent.crt");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "absent.crt is not in secrets_dir");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot read absent.crt in secrets_dir");
     write_secret(&r, "text", "no certificate", 0600);
     r.endpoint.ftp.ca = span_str("text");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "nobody who is trusted here");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "not signed by a trusted CA");
     ftpd_stop(&r.ftpd);
     ftpd_certificate(r.dir.path, "server", "IP:127.0.0.1", true);
     ftpd_again(&r.ftpd);
@@ -308,7 +308,7 @@ static void test_certificates(void **state)
     ftpd_stop(&r.ftpd);
     ftpd_certificate(r.dir.path, "server", "DNS:ftp.example.net", false);
     ftpd_again(&r.ftpd);
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "looking at the certificate of 127.0.0.1");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot verify the certificate of 127.0.0.1");
     rig_release(&r);
 }
 
@@ -338,7 +338,7 @@ static void test_protection_that_does_not_fit(void **state)
     struct rig r;
     rig_make(&r, FTPD_VSFTPD, FTP_TLS_NONE, "");
     r.endpoint.ftp.tls = FTP_TLS_EXPLICIT;
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "agreeing on TLS with 127.0.0.1");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot negotiate TLS with 127.0.0.1");
     r.endpoint.ftp.connect_timeout_ms = 2000; /* Both wait for the other one's word. */
     r.endpoint.ftp.tls = FTP_TLS_IMPLICIT;
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "127.0.0.1 port");
@@ -353,7 +353,7 @@ static void test_servers_that_cannot_be_reached(void **state)
     ftpd_stop(&r.ftpd);
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "Connection refused");
     r.endpoint.ftp.host = span_str("no-such-bank.invalid");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "finding host no-such-bank.invalid");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot resolve host no-such-bank.invalid");
     r.endpoint.ftp.host = span_str("127.0.0.1");
     r.endpoint.ftp.source_address = span_str("192.0.2.1");
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "source_address");
@@ -370,17 +370,17 @@ static void test_directories_that_cannot_be_used(void **state)
         struct rig r;
         rig_make(&r, (enum ftpd_kind)kind, FTP_TLS_EXPLICIT, "");
         r.endpoint.drop_dir = span_str("mail");
-        assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "going to drop_dir");
-        assert_text(ask_with(&r, BANK_STAT, BANK_DROP, "T", SPAN_NONE), BANK_FAILED, "going to drop_dir");
+        assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot open drop_dir");
+        assert_text(ask_with(&r, BANK_STAT, BANK_DROP, "T", SPAN_NONE), BANK_FAILED, "cannot open drop_dir");
         /* Nothing is made where drop_dir is gone, too: it may be a mount that is missing. */
-        assert_text(ask(&r, BANK_CREATE, "T"), BANK_FAILED, "going to drop_dir");
+        assert_text(ask(&r, BANK_CREATE, "T"), BANK_FAILED, "cannot open drop_dir");
         assert_false(is_there(&r, "staging/T", 10));
-        assert_text(ask(&r, BANK_STAT, "T"), BANK_FAILED, "going to staging_dir");
+        assert_text(ask(&r, BANK_STAT, "T"), BANK_FAILED, "cannot open staging_dir");
         r.endpoint.drop_dir = span_str("inbox");
         r.endpoint.staging_dir = span_str("inbox/staging");
-        assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "lies inside it");
+        assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "the same as drop_dir or inside it");
         r.endpoint.staging_dir = span_str("inbox/../inbox");
-        assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "lies inside it");
+        assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "the same as drop_dir or inside it");
         rig_release(&r);
     }
 }
@@ -390,8 +390,8 @@ static void test_a_read_only_server(void **state)
     (void)state;
     struct rig r;
     rig_make(&r, FTPD_VSFTPD, FTP_TLS_EXPLICIT, "write_enable=NO");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "making staging_dir");
-    assert_text(ask(&r, BANK_CREATE, "T"), BANK_FAILED, "making staging_dir");
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot create staging_dir");
+    assert_text(ask(&r, BANK_CREATE, "T"), BANK_FAILED, "cannot create staging_dir");
     rig_release(&r);
 }
 
@@ -401,7 +401,7 @@ static void test_a_server_that_renames_nothing(void **state)
     struct rig r;
     rig_make(&r, FTPD_VSFTPD, FTP_TLS_EXPLICIT, "cmds_denied=RNFR,RNTO");
     struct bank_request q = ask(&r, BANK_PROBE, "probe");
-    assert_text(q, BANK_OK, "renames nothing");
+    assert_text(q, BANK_OK, "does not allow renames");
     assert_int_equal(q.found, BANK_CLASS_DIRECT);
     rig_release(&r);
 }
@@ -436,11 +436,11 @@ static void test_a_server_that_hangs(void **state)
     assert_answer(ask(&r, BANK_CREATE, "T"), BANK_OK);
     ftpd_signal(&r.ftpd, SIGSTOP);
     uint64_t begun_ms = tcp_now_ms();
-    assert_text(ask(&r, BANK_STAT, "T"), BANK_DOUBT, "no answer within request_timeout");
+    assert_text(ask(&r, BANK_STAT, "T"), BANK_DOUBT, "no response within request_timeout");
     assert_in_range(tcp_now_ms() - begun_ms, 300, 2000);
     r.endpoint.ftp.connect_timeout_ms = 300;
     begun_ms = tcp_now_ms();
-    assert_text(ask(&r, BANK_STAT, "T"), BANK_FAILED, "no answer within connect_timeout");
+    assert_text(ask(&r, BANK_STAT, "T"), BANK_FAILED, "no response within connect_timeout");
     assert_in_range(tcp_now_ms() - begun_ms, 300, 2000);
     ftpd_signal(&r.ftpd, SIGCONT);
     r.endpoint.ftp.connect_timeout_ms = 10000;

@@ -146,14 +146,14 @@ static void test_what_hinders(void **state)
     static const struct {
         const char *file, *keys, *part;
     } rows[] = {
-        {"cut.gz", "", "damaged, or cut off"},
-        {"behind.gz", "", "damaged, or cut off"},
-        {"cut.zip", "", "cut off"},
+        {"cut.gz", "", "damaged or truncated"},
+        {"behind.gz", "", "damaged or truncated"},
+        {"cut.zip", "", "truncated"},
         {"same.zip", "", "more than 256 MiB"},
         {"empty.zip", "", "more than 100 files"},
-        {"RET.pgp", "", "no 'decrypt' that names our keys"},
-        {"RET.pgp", "nowhere", "the directory nowhere"},
-        {"other.pgp", "keys", "can't be decrypted with the keys in keys"},
+        {"RET.pgp", "", "no 'decrypt' setting with your keys"},
+        {"RET.pgp", "nowhere", "the key directory nowhere"},
+        {"other.pgp", "keys", "cannot decrypt the file with the keys in keys"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

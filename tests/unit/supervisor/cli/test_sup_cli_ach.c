@@ -47,12 +47,12 @@ static void check_tells_all(void **state)
 {
     struct cli_run *f = *state;
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "check", golden, NULL}), CLI_DONE);
-    assert_prints(f, "4 entries in 3 batches, debits $25.99, credits $15,019.75: nothing is wrong\n");
+    assert_prints(f, "4 entries in 3 batches, debits $25.99, credits $15,019.75: no problems found\n");
     input_of(f, 2 * 95 + 38, "6", false);
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "check", golden, f->path, NULL}), CLI_FAILED);
     assert_prints(f, ": 2 findings\n");
-    assert_prints(f,
-                  "   5      33  totals  the total of credits in cents is 251975, its entries make 251976\n");
+    assert_prints(
+        f, "   5      33  totals  the credit total in cents is 251975, but the entries add up to 251976\n");
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "check", "/nowhere", NULL}), CLI_FAILED);
     assert_non_null(strstr(f->errors, "/nowhere: No such file or directory"));
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "check", "--as-of", "tomorrow", golden, NULL}),
@@ -79,8 +79,8 @@ static void check_of_something_else(void **state)
     static const struct {
         const char *text, *said;
     } rows[] = {
-        {"id,amount\n1,2500\n2,100\n", "this is no NACHA file"},
-        {"{\"id\": 1}\n", "this is no NACHA file"},
+        {"id,amount\n1,2500\n2,100\n", "this is not a NACHA file"},
+        {"{\"id\": 1}\n", "this is not a NACHA file"},
         {"\xff\xfe\x31", "saved as UTF-16"},
     };
     struct cli_run *f = *state;
@@ -119,7 +119,7 @@ static void files_without_line_ends(void **state)
     input_of(f, 0, "1", true);
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "check", f->path, NULL}), CLI_DONE);
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "diff", f->path, golden, NULL}), CLI_DONE);
-    assert_prints(f, "both have the same entries\n");
+    assert_prints(f, "both files have the same entries\n");
 }
 
 static void show_masks(void **state)
@@ -135,7 +135,7 @@ static void show_masks(void **state)
     assert_null(strstr(f->output, "******"));
     input_of(f, 0, "2", false);
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "show", f->path, NULL}), CLI_FAILED);
-    assert_non_null(strstr(f->errors, "'shardgate ach check' tells all that is wrong"));
+    assert_non_null(strstr(f->errors, "Run 'shardgate ach check' to list all errors"));
 }
 
 /* The order of entries and their trace numbers are no difference. */
@@ -178,7 +178,7 @@ static void build_twice(void **state)
     assert_prints(f, "420");
     assert_int_equal(cli_run(f, line), CLI_FAILED);
     assert_string_equal(f->output, "");
-    assert_non_null(strstr(f->errors, "is there already, so nothing was written: move it away"));
+    assert_non_null(strstr(f->errors, "already exists, so nothing was written. Move it"));
 }
 
 static enum cli_exit build_by(struct cli_run *f, const char *more)
@@ -244,16 +244,16 @@ static void build_says_why_not(void **state)
         enum cli_exit status;
         const char *why;
     } rows[] = {
-        {{"ach", "build", "x"}, CLI_USAGE, "--shard names"},
-        {{"ach", "build", "x", "--shard", "231380104"}, CLI_USAGE, "--config names"},
-        {{BUILD, "--at", "noon", "x"}, CLI_USAGE, "--at wants"},
-        {{BUILD, "--files-today", "37", "x"}, CLI_USAGE, "--files-today wants"},
+        {{"ach", "build", "x"}, CLI_USAGE, "missing --shard"},
+        {{"ach", "build", "x", "--shard", "231380104"}, CLI_USAGE, "missing --config"},
+        {{BUILD, "--at", "noon", "x"}, CLI_USAGE, "invalid --at"},
+        {{BUILD, "--files-today", "37", "x"}, CLI_USAGE, "invalid --files-today"},
         {{BUILD, "--files-today", "36", payments}, CLI_FAILED, "all 36 file ID modifiers"},
         {{BUILD, "/nowhere"}, CLI_FAILED, "/nowhere"},
         {{"ach", "build", "--config", payments, "--shard", "231380104", "x"}, CLI_FAILED, "payments.jsonl"},
         {{"ach", "build", "--config", cluster_yaml, "--shard", "091000019", "x"},
          CLI_FAILED,
-         "no such shard"},
+         "does not define this shard"},
     };
     struct cli_run *f = *state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {

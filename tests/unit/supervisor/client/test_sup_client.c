@@ -346,8 +346,8 @@ static void test_bad_addresses_are_named(void **state)
     static const struct {
         const char *addresses, *text;
     } rows[] = {
-        {"", "no address"},
-        {" , ", "no address"},
+        {"", "no node address"},
+        {" , ", "no node address"},
         {"tcp://127.0.0.1:1,smtp://x:1", "smtp://x:1"},
         {"tcp://127.0.0.1:notaport", "notaport"},
         {"tcp://127.0.0.1", "tcp://127.0.0.1"},

@@ -43,7 +43,8 @@ static void test_in_clear_to_a_port_under_tls(void **state)
     certs_init(&certs);
     struct fake_node n = {.tls = certs_load(&certs, "shardgate://test/node/n1", CERTS_GOOD)};
     fake_node_open(&n, NULL);
-    ask_in_vain(n.address, NULL, "the other side speaks TLS, and this one in clear: show it a certificate");
+    ask_in_vain(n.address, NULL,
+                "the other side uses TLS, but this side does not. Connect with a certificate");
     fake_node_close(&n);
     tls_identity_unref(n.tls);
     certs_release(&certs);
@@ -59,7 +60,7 @@ static void test_under_tls_to_a_port_in_clear(void **state)
     struct fake_node n = {.answer = NULL};
     fake_node_open(&n, NULL);
     ask_in_vain(n.address, &access,
-                "the other side speaks in clear, and this one TLS: it needs no certificates");
+                "the other side does not use TLS, but this side does. Connect without certificates");
     fake_node_close(&n);
     tls_identity_unref(access.tls);
     certs_release(&certs);

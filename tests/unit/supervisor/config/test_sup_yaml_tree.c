@@ -66,13 +66,13 @@ static void an_empty_text_is_an_empty_map(void **state)
 static void refuses_what_is_no_plain_yaml(void **state)
 {
     static const struct bad rows[] = {
-        {"a list that does not end", "a: 1\nb: [1, 2\n", 3, "not YAML"},
-        {"a tab", "a:\n\tb: 1\n", 2, "not YAML"},
+        {"a list that does not end", "a: 1\nb: [1, 2\n", 3, "invalid YAML"},
+        {"a tab", "a:\n\tb: 1\n", 2, "invalid YAML"},
         {"an alias", "a: &x 1\nb: *x\n", 2, "aliases are not allowed"},
         {"an alias as a key", "a: &x b\n*x : 2\n", 2, "aliases are not allowed"},
-        {"a map as a key", "{a: 1}: 2\n", 1, "must be plain text"},
-        {"two documents", "a: 1\n---\nb: 2\n", 3, "only one document"},
-        {"not UTF-8", "a: \"\xff\xfe\"\n", 1, "not YAML"},
+        {"a map as a key", "{a: 1}: 2\n", 1, "must be a plain string"},
+        {"two documents", "a: 1\n---\nb: 2\n", 3, "only one YAML document"},
+        {"not UTF-8", "a: \"\xff\xfe\"\n", 1, "invalid YAML"},
         {"deep nesting", "[[[[[[[[[[[[[[[[[[1]]]]]]]]]]]]]]]]]]\n", 1, "nested too deep"},
     };
     (void)state;
@@ -95,7 +95,7 @@ static void refuses_what_is_too_large(void **state)
     (void)state;
     memset(text, ' ', CONFIG_SIZE_MAX_BYTES + 1);
     assert_null(yaml_load(&r, span_of(text, CONFIG_SIZE_MAX_BYTES + 1)));
-    assert_non_null(strstr(why, "are allowed"));
+    assert_non_null(strstr(why, "bytes; the limit is"));
     r.failed = false;
     assert_non_null(yaml_load(&r, span_of(text, CONFIG_SIZE_MAX_BYTES)));
     /* Many small values. */

@@ -116,10 +116,10 @@ static void test_each_file_counts(void **state)
     } rows[] = {
         {"good", CERTS_GOOD, 0, NULL, NULL},
         {"good, with a list", CERTS_GOOD, 1, NULL, NULL},
-        {"of the clients' CA", CERTS_OTHER_CA, 0, NULL, "another CA"},
-        {"taken back", CERTS_REVOKED, 0, "taken back", "taken back"},
+        {"of the clients' CA", CERTS_OTHER_CA, 0, NULL, "a different CA"},
+        {"taken back", CERTS_REVOKED, 0, "revoked", "revoked"},
         {"good, with a list whose time is over", CERTS_GOOD, 4000, NULL, NULL},
-        {"taken back by a list whose time is over", CERTS_REVOKED, 4000, "taken back", "taken back"},
+        {"taken back by a list whose time is over", CERTS_REVOKED, 4000, "revoked", "revoked"},
     };
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct certs certs;

@@ -21,7 +21,8 @@ static void forgotten_drain(void **state)
     node_world_advance(w, 50000);
     for (size_t i = 0; i < 3; i += 2) {
         struct span status = node_world_verb(w, i, REQUEST_STATUS, 0, NULL)->json;
-        assert_true(node_check_has(status, "by local: new kernel: 'shardgate nodes undrain n1' ends it"));
+        assert_true(node_check_has(
+            status, "by local: new kernel. To end the drain, run 'shardgate nodes undrain n1'"));
     }
     node_world_advance(w, 15000);
     for (size_t i = 0; i < 3; i += 2) {

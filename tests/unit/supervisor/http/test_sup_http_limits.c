@@ -317,7 +317,7 @@ static void test_more_payments_than_there_may_be(void **state)
     }
     struct bytes request = post(&body);
     web_open(&w);
-    assert_answer(&w, (const char *)request.p, 413, "more than 20000 transfers");
+    assert_answer(&w, (const char *)request.p, 413, "more than 20000 payments");
     web_close(&w);
     bytes_release(&request);
 }
@@ -354,7 +354,7 @@ static void test_a_file_of_more_payments_than_there_may_be(void **state)
     static const struct {
         unsigned count, status;
         const char *part;
-    } rows[] = {{HTTP_TRANSFERS_MAX, 503, "later version"}, /* This node has no settings to judge it by. */
+    } rows[] = {{HTTP_TRANSFERS_MAX, 503, "newer version"}, /* This node has no settings to judge it by. */
                 {HTTP_TRANSFERS_MAX + 1, 413, "the file has 20001 payments"}};
     struct web w = {.answer = answer_well};
     web_open(&w);

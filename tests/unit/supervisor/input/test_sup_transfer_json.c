@@ -258,9 +258,9 @@ static void bad_transfers_say_why(void **state)
         const char *why;
     } rows[] = {
         {"a slip in a key", WITH("\"amuont\":5"), "unknown key amuont: did you mean amount?"},
-        {"a key of nobody", WITH("\"colour\":\"red\""), "unknown key colour: leave it out"},
-        {"a key twice", WITH("\"amount\":200"), "a key stands here twice"},
-        {"a comma too many", "[," GOOD("a") "]", "a comma too many; what follows was not read"},
+        {"a key of nobody", WITH("\"colour\":\"red\""), "unknown key colour: remove it"},
+        {"a key twice", WITH("\"amount\":200"), "duplicate key"},
+        {"a comma too many", "[," GOOD("a") "]", "(extra comma); the rest of the input was not read"},
         {"a fraction of cents", "{\"id\":\"a\",\"amount\":1.5," REST "}", "whole cents"},
         {"an exponent", "{\"id\":\"a\",\"amount\":1e2," REST "}", "whole cents"},
         {"an amount in quotes", "{\"id\":\"a\",\"amount\":\"100\"," REST "}", "whole cents"},
@@ -270,20 +270,21 @@ static void bad_transfers_say_why(void **state)
         {"less than nothing", "{\"id\":\"a\",\"amount\":-1," REST "}", "amount"},
         {"no amount", "{\"id\":\"a\"," REST "}", "amount is missing"},
         {"no id", "{\"amount\":100," REST "}", "id is missing"},
-        {"a number for a text", WITH("\"individual_id\":5"), "individual_id: a text in quotes"},
+        {"a number for a text", WITH("\"individual_id\":5"), "individual_id: expected a string"},
         {"null for a required field", "{\"id\":\"a\",\"amount\":null," REST "}", "amount is missing"},
         {"null for an unknown key", WITH("\"colour\":null"), "unknown key colour"},
         {"a number for a routing number", WITH("\"routing_number\":231380104"), "nine digits in quotes"},
         {"a wrong check digit", WITH("\"routing_number\":\"231380105\""), "check digit"},
         {"a word for a flag", WITH("\"prenote\":\"yes\""), "true or false"},
-        {"a day that is none", WITH("\"effective_date\":\"2026-02-30\""), "a day like"},
+        {"a day that is none", WITH("\"effective_date\":\"2026-02-30\""), "a date such as"},
         {"one addendum without its list", WITH("\"addenda\":\"x\""), "a list"},
-        {"an addendum that is no text", WITH("\"addenda\":[1]"), "addenda: a text"},
+        {"an addendum that is no text", WITH("\"addenda\":[1]"), "addenda: expected a string"},
         {"another payment type", WITH("\"payment_type\":\"X\""), "R or S"},
-        {"a zero within a text", WITH("\"individual_id\":\"a\\u0000b\""), "\\u0000 stands in a text (column"},
-        {"a zero within a key", WITH("\"a\\u0000b\":1"), "\\u0000 stands in a text (column"},
-        {"another encoding", WITH("\"individual_id\":\"M\xfcller\""), "a byte that is no UTF-8 (column"},
-        {"an array in the array", "[[1]]", "an object in braces"},
+        {"a zero within a text", WITH("\"individual_id\":\"a\\u0000b\""),
+         "a string contains \\u0000 (column"},
+        {"a zero within a key", WITH("\"a\\u0000b\":1"), "a string contains \\u0000 (column"},
+        {"another encoding", WITH("\"individual_id\":\"M\xfcller\""), "invalid UTF-8 (column"},
+        {"an array in the array", "[[1]]", "expected a JSON object"},
     };
     (void)state;
     for (size_t i = 0; i < ROWS(rows); i++) {
@@ -380,7 +381,7 @@ static void more_than_there_may_be_are_refused(void **state)
             transfer_json_parse(span_str(rows[i].text), &usual, &p.arena, &p.list, p.why, sizeof p.why),
             rows[i].err);
         assert_int_equal(p.list.count, rows[i].err == SG_OK ? 3 : 0);
-        assert_true(rows[i].err == SG_OK || strstr(p.why, "more than 3 transfers") != NULL);
+        assert_true(rows[i].err == SG_OK || strstr(p.why, "more than 3 payments") != NULL);
         release(&p);
     }
 }

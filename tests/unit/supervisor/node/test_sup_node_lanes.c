@@ -87,7 +87,8 @@ static void what_has_no_room_stays_where_it_is(void **state)
     size_t node = follower(w);
     struct mem_kv *disk = node_world_disk(w, node, 1);
     mem_kv_set_free_bytes(disk, STORE_FREE_SPACE_MIN_BYTES);
-    node_check_refused(node_world_verb(w, node, REQUEST_SHARDS_PROMOTE, ABA_A, NULL), SG_REFUSED, "no room");
+    node_check_refused(node_world_verb(w, node, REQUEST_SHARDS_PROMOTE, ABA_A, NULL), SG_REFUSED,
+                       "not have enough disk space");
     assert_int_equal(node_world_node(w, node)->own_lanes.group[1], 0);
     node_world_advance(w, 3000);
     assert_non_null(node_world_slot(w, node, ABA_A)->shard);
@@ -241,7 +242,7 @@ static void a_node_starts_with_more_lanes(void **state)
     node_world_kill(w, 0);
     node_world_set_own_lanes(w, 2);
     assert_int_equal(node_world_start(w, 0), SG_REFUSED);
-    assert_non_null(strstr(node_world_why(w), "can be raised only. With lanes: 3 the node starts"));
+    assert_non_null(strstr(node_world_why(w), "can only be increased. Set lanes: 3 to start the node"));
     node_world_free(w);
 }
 
@@ -342,7 +343,8 @@ static void more_lanes_are_refused_with_what_to_do(void **state)
     mem_kv_set_free_bytes(node_world_disk(w, 0, 2), STORE_FREE_SPACE_MIN_BYTES);
     node_world_set_own_lanes(w, 1);
     assert_int_equal(node_world_start(w, 0), SG_REFUSED);
-    assert_non_null(strstr(node_world_why(w), "no room for copies of them. Nothing is lost: with lanes: 2"));
+    assert_non_null(
+        strstr(node_world_why(w), "not enough disk space to copy them. No data is lost. Set lanes: 2"));
     mem_kv_set_free_bytes(node_world_disk(w, 0, 2), 1ull << 40);
     assert_true(starts_with_all(w, 2));
     node_world_advance(w, 3000);
@@ -350,7 +352,7 @@ static void more_lanes_are_refused_with_what_to_do(void **state)
     node_world_kill(w, 0);
     node_world_set_own_lanes(w, 1);
     assert_int_equal(node_world_start(w, 0), SG_REFUSED);
-    assert_non_null(strstr(node_world_why(w), "231380104 has a lane of its own"));
+    assert_non_null(strstr(node_world_why(w), "231380104 has a dedicated lane"));
     node_world_free(w);
 }
 

@@ -28,7 +28,7 @@ static void leadership_moves_when_asked(void **state)
     }
     node_check_refused(
         node_world_verb(w, 0, REQUEST_LEADER_TRANSFER, ABA_B, (const char *const[]){"to", "n9", NULL}),
-        SG_NOTFOUND, "there is no node n9");
+        SG_NOTFOUND, "node n9 not found");
     node_world_free(w);
 }
 
@@ -97,7 +97,7 @@ static void leadership_stays_near_a_cutoff(void **state)
         const struct reply *r = move_leader(w, leader, rows[i].force);
         node_check_ok(r);
         assert_true(node_check_has(r->json, rows[i].outcome));
-        assert_int_equal(node_check_has(r->json, "\"why\":\"window ND closes at 2026-11-23T23:30:00.000Z: "),
+        assert_int_equal(node_check_has(r->json, "\"why\":\"window ND closes at 11:30 PM UTC, "),
                          rows[i].outcome[0] == 'R');
         node_world_free(w);
     }
@@ -107,7 +107,7 @@ static bool is_on_its_way(void *arg)
 {
     char why[128];
     struct lane_slot *s = arg;
-    return shard_is_near_cutoff(s->shard, why, sizeof why) && strstr(why, "on its way") != NULL;
+    return shard_is_near_cutoff(s->shard, why, sizeof why) && strstr(why, "is being uploaded") != NULL;
 }
 
 /* A large one takes minutes, and only this leader knows all its members. */
@@ -124,7 +124,7 @@ static void leadership_stays_while_a_file_is_made(void **state)
     const struct reply *r = move_leader(w, leader, NULL);
     node_check_ok(r);
     assert_true(node_check_has(r->json, "\"REFUSED_NEAR_CUTOFF\""));
-    assert_true(node_check_has(r->json, "the file of a closed window is being made: "));
+    assert_true(node_check_has(r->json, "the file of a closed window is being built. "));
     test_loop_release(loop, WORKER_FILE);
     node_world_advance(w, 3000);
     r = move_leader(w, leader, NULL);
@@ -145,7 +145,7 @@ static void leadership_stays_while_a_file_goes_to_the_bank(void **state)
         const struct reply *r = move_leader(w, leader, force ? "true" : NULL);
         node_check_ok(r);
         assert_int_equal(node_check_has(r->json, "\"REFUSED_NEAR_CUTOFF\""), !force);
-        assert_int_equal(node_check_has(r->json, "file 1 is on its way to the bank: "), !force);
+        assert_int_equal(node_check_has(r->json, "file 1 is being uploaded. "), !force);
         assert_int_equal(node_check_has(r->json, "\"TRANSFERRED\""), force);
         node_world_advance(w, 3000);
         r = node_world_verb(w, leader, REQUEST_FILES_LIST, ABA_A, NULL);

@@ -117,7 +117,7 @@ static void somebody_must_be_left_to_lead(void **state)
                        SG_INVALID, "needs a reason");
     node_check_ok(drain(w, 0, "600000"));
     node_check_refused(drain(w, 1, "600000"), SG_REFUSED,
-                       "shard 231380104 has its replicas on drained nodes");
+                       "all replicas of shard 231380104 would be on drained nodes");
     node_check_ok(drain(w, 2, "600000"));
     node_check_refused(drain(w, 1, "600000"), SG_REFUSED, "all other nodes are drained");
     node_check_ok(node_world_verb(w, 0, REQUEST_UNDRAIN, 0, (const char *const[]){"node", "n1", NULL}));
@@ -176,7 +176,7 @@ static void a_drain_waits_for_a_cutoff(void **state)
     node_check_ok(drain(w, leader, "600000"));
     node_world_advance(w, 2000);
     const struct reply *r = node_world_verb(w, leader, REQUEST_LEADERS, 0, NULL);
-    assert_true(node_check_has(r->json, "\"stays\":\"window ND closes at 2026-11-23T23:30:00.000Z\""));
+    assert_true(node_check_has(r->json, "\"stays\":\"window ND closes at 11:30 PM UTC, in "));
     node_check_ok(node_world_verb(
         w, leader, REQUEST_DRAIN, 0,
         (const char *const[]){"node", name_of(w, leader), "reason", "now", "force", "true", NULL}));
@@ -420,7 +420,7 @@ static void slow_node(void **state)
     const struct reply *r = node_world_verb(w, leader, REQUEST_STATUS, 0, NULL);
     assert_true(node_check_has(r->json, "\"kind\":\"slow\""));
     r = node_world_verb(w, (leader + 1) % 3, REQUEST_EVENTS, ABA_A, NULL);
-    assert_true(node_check_has(r->json, "is slow: "));
+    assert_true(node_check_has(r->json, "has a slow disk or event loop"));
     node_world_hang_disk(w, leader, false);
     node_world_advance(w, SLOW_WELL_AFTER_MS + 1000);
     r = node_world_verb(w, leader, REQUEST_STATUS, 0, NULL);

@@ -34,12 +34,12 @@ static void one_is_made_for_the_first_payment(void **state)
         node_check_ok(r);
         assert_true(node_check_has(r->json, rows[i].state));
         r = node_world_verb(w, 0, REQUEST_STATUS, 0, (const char *const[]){NULL});
-        assert_true(node_check_has(r->json, "nobody has configured it"));
+        assert_true(node_check_has(r->json, "the shard is not configured"));
         /* A slip in a number is nobody's bank: who retires it has said so. */
         node_check_ok(node_world_verb(w, 0, REQUEST_SHARDS_RETIRE, UNKNOWN, (const char *const[]){NULL}));
         node_world_advance(w, 1000);
         r = node_world_verb(w, 0, REQUEST_STATUS, 0, (const char *const[]){NULL});
-        assert_false(node_check_has(r->json, "nobody has configured it"));
+        assert_false(node_check_has(r->json, "the shard is not configured"));
         node_world_free(w);
     }
 }

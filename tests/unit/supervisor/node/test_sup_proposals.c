@@ -77,17 +77,17 @@ static void nothing_happens_before_another_one_approves(void **state)
     id_of(apply_as(w, "user/cat", "calendars: {xmas: {holidays: none}}\n"), again);
     assert_string_equal(id, again); /* A lost answer makes no second one. */
     node_check_refused(decide_as(w, "user/cat", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED,
-                       "somebody else must approve");
+                       "someone else must approve");
     node_check_refused(decide_as(w, "user/dan", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED,
                        "needs the role configure");
     node_check_refused(decide_as(w, "user/ann", REQUEST_PROPOSALS_APPROVE, "00000000"), SG_NOTFOUND,
-                       "no such");
+                       "proposal not found");
     assert_false(has_calendar(w, "xmas"));
     node_check_ok(decide_as(w, "user/ann", REQUEST_PROPOSALS_APPROVE, id));
     assert_true(has_calendar(w, "xmas"));
     node_check_ok(decide_as(w, "user/ann", REQUEST_PROPOSALS_APPROVE, id)); /* Once is enough. */
     node_check_refused(decide_as(w, "user/bob", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED,
-                       "approved already, by user/ann");
+                       "already approved by user/ann");
     node_world_free(w);
 }
 
@@ -99,10 +99,10 @@ static void what_was_rejected_or_is_late_is_not_done(void **state)
     id_of(apply_as(w, "user/cat", "calendars: {easter: {holidays: none}}\n"), id);
     node_check_ok(decide_as(w, "user/cat", REQUEST_PROPOSALS_REJECT, id)); /* He takes it back. */
     node_check_refused(decide_as(w, "user/ann", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED,
-                       "rejected already");
+                       "already rejected");
     id_of(apply_as(w, "user/cat", "calendars: {whitsun: {holidays: none}}\n"), id);
     node_world_set_wall(w, loop_wall_ms(node_world_node(w, 0)->lanes[0].loop) + PROPOSAL_LIFE_MS);
-    node_check_refused(decide_as(w, "user/ann", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED, "in time");
+    node_check_refused(decide_as(w, "user/ann", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED, "has expired");
     assert_false(has_calendar(w, "easter"));
     assert_false(has_calendar(w, "whitsun"));
     node_world_free(w);
@@ -138,7 +138,7 @@ static void nobody_turns_it_off_alone(void **state)
     node_check_ok(shown);
     assert_true(node_check_has(shown->json, "roles: [admin]"));       /* He sees what he would approve. */
     id_of(apply_as(w, NULL, "users: {eve: {roles: [admin]}}\n"), id); /* Root of a node is one person, too. */
-    node_check_refused(decide_as(w, NULL, REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED, "somebody else");
+    node_check_refused(decide_as(w, NULL, REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED, "someone else");
     node_check_refused(decide_as(w, "user/cat", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED, "the role admin");
     node_check_ok(decide_as(w, "user/bob", REQUEST_PROPOSALS_APPROVE, id));
     node_check_refused(apply_as(w, "user/ann", "four_eyes: [nonsense]\n"), SG_INVALID, "nonsense");
@@ -156,7 +156,7 @@ static void the_word_of_who_is_disabled_is_none(void **state)
     node_check_ok(
         node_world_verb(w, 0, REQUEST_USERS_DISABLE, 0, (const char *const[]){"name", "user/cat", NULL}));
     node_check_refused(decide_as(w, "user/bob", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED,
-                       "is let in no more");
+                       "no longer has access");
     node_check_ok(decide_as(w, "user/bob", REQUEST_PROPOSALS_REJECT, id));
     node_world_free(w);
 }
@@ -166,8 +166,8 @@ static void two_are_left_who_can_approve(void **state)
     (void)state;
     struct node_world *w = node_check_serving(1);
     node_check_refused(apply_as(w, NULL, "users: {a: {roles: [admin]}}\nfour_eyes: [users]\n"), SG_INVALID,
-                       "nobody could approve");
-    node_check_refused(apply_as(w, NULL, "four_eyes: [users]\n"), SG_INVALID, "nobody could approve");
+                       "no one could approve");
+    node_check_refused(apply_as(w, NULL, "four_eyes: [users]\n"), SG_INVALID, "no one could approve");
     node_world_free(w);
 }
 
@@ -227,7 +227,7 @@ static void nodes_come_and_go_by_two(void **state)
     assert_false(has_node(w, "n4"));
     assert_true(
         node_check_has(decide_as(w, "user/ann", REQUEST_PROPOSALS_SHOW, id)->json, "tcp://10.0.0.4:1"));
-    node_check_refused(decide_as(w, "user/cat", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED, "somebody else");
+    node_check_refused(decide_as(w, "user/cat", REQUEST_PROPOSALS_APPROVE, id), SG_REFUSED, "someone else");
     /* What else is removed meanwhile has nothing to do with it. */
     node_check_ok(ask_as(w, "user/ann", REQUEST_DRAIN,
                          (const char *const[]){"node", "n3", "reason", "test", "ttl_ms", "60000", NULL}));
@@ -296,7 +296,7 @@ static void what_the_bank_says_is_brought_by_two(void **state)
                                                 (const char *const[]){"id", number, NULL});
         node_world_as(w, NULL);
         if (i == 0) {
-            node_check_refused(r, SG_REFUSED, "somebody else");
+            node_check_refused(r, SG_REFUSED, "someone else");
         } else {
             node_check_ok(r);
         }
@@ -361,8 +361,7 @@ static void keys_change_by_two(void **state)
 
     id_of(keys_as(w, "user/ann", REQUEST_KEYS_ROTATE), next);
     id_of(keys_as(w, "user/bob", REQUEST_KEYS_ROTATE), other);
-    node_check_refused(decide_as(w, "user/ann", REQUEST_PROPOSALS_APPROVE, next), SG_REFUSED,
-                       "somebody else");
+    node_check_refused(decide_as(w, "user/ann", REQUEST_PROPOSALS_APPROVE, next), SG_REFUSED, "someone else");
     node_check_refused(decide_as(w, "user/cat", REQUEST_PROPOSALS_APPROVE, next), SG_REFUSED,
                        "the role admin");
     node_world_advance(w, 2000);

@@ -82,8 +82,9 @@ static void advice_has_dollars_and_a_command(void **state)
     const struct owed late = {.shard = {231380104}, .file = 2, .state = FILE_SEALED, .amount = {200251028}};
     char text[OWED_TEXT_SIZE];
     (void)state;
+    assert_non_null(strstr(owed_sentence(&late, NULL, 0, text), "File 2 ($2,002,510.28)"));
     assert_string_equal(owed_advice(&late, text),
-                        " ($2,002,510.28). If the bank's server is down, run: shardgate files take 2 --shard "
+                        ". If the bank's server is down, run: shardgate files take 2 --shard "
                         "231380104 --out FILE --reason TEXT");
 }
 
