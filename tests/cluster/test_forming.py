@@ -94,7 +94,7 @@ def test_foreign_disk_does_not_start():
         n1.start()
         n1.may_die = True
         check(n1.wait_end() not in (0, -9), "n1 runs on the directory of n2")
-        check("was made for test/n2" in n1.log_text()[mark:], "the log does not say whose directory it is")
+        check("was created for test/n2" in n1.log_text()[mark:], "the log does not say whose directory it is")
 
 
 def test_other_founders_are_refused():
@@ -108,7 +108,7 @@ def test_other_founders_are_refused():
         for node in c.nodes:
             node.start()
         line = n1.wait_log("peer.stranger")
-        check("founding members" in line, line)
+        check("initial members" in line, line)
         check(not formed(n1) and not formed(n2), "formed with a stranger")
 
 

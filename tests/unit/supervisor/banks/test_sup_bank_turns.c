@@ -334,7 +334,7 @@ static void test_a_request_may_be_withdrawn(void **state)
     bank_withdraw(c.bank, &waiting->request);
     (void)test_loop_run(c.t);
     assert_int_equal(count_done(waiting, 1, BANK_FAILED), 1);
-    assert_non_null(strstr(waiting->request.text, "(waiting to retry)"));
+    assert_non_null(strstr(waiting->request.text, "not attempted: the request was canceled"));
     assert_int_equal(begun->done_count, 0);
     assert_true(atomic_load(&begun->request.is_withdrawn));
     (void)counter_answer(&c, 0, BANK_DOUBT);

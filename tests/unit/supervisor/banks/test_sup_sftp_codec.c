@@ -243,7 +243,7 @@ static const struct {
         SFTP_FAILURE, "?[2J"),
     ROW("words longer than the packet", VERSION_3 "\0\0\0\15\145\0\0\0\0\0\0\0\4\0\1\0\0", SFTP_OK,
         SFTP_FAILURE, "status 4"),
-    ROW("the end in the middle", VERSION_3 "\0\0\0\12\146\0\0", SFTP_OK, SFTP_BROKEN, "broke"),
+    ROW("the end in the middle", VERSION_3 "\0\0\0\12\146\0\0", SFTP_OK, SFTP_BROKEN, "was lost"),
 };
 
 static void test_answers_that_make_no_sense(void **state)
