@@ -94,7 +94,7 @@ static void show_cutoff(struct bytes *out, const struct ui_viewer *v, const stru
 {
     html_put(out, c->is_past ? "<li class=\"past\">" : "<li>");
     (c->is_past ? ui_time : ui_deadline)(out, ui_clock_in(v, c->zone), c->time);
-    html_put(out, " <span>");
+    html_put(out, " &ndash; <span>");
     show_whose(out, c);
     html_put(out, c->is_past ? " closed with " : ": ");
     ui_count(out, c->entries);
@@ -129,7 +129,7 @@ static void show_timeline(struct bytes *out, const struct ui_viewer *v, const js
             is_now_shown = true;
             html_put(out, "<li class=\"now\">");
             ui_time(out, ui_clock_in(v, all[i].zone), v->now);
-            html_put(out, " <span>now</span>\n");
+            html_put(out, " &ndash; <span>now</span>\n");
         }
         show_cutoff(out, v, &all[i]);
     }
