@@ -177,7 +177,7 @@ static enum sg_err add_windows(struct attention_list *l, const struct file_row *
         if (w[i].left_behind_count > 0 && !is_later_done && c.pending_count > c.held.count) {
             add(l, "left behind", &w[i].id,
                 "left %" PRIu64 " due payment%s behind. Run 'shardgate events %s' to see why, then fix the "
-                                "cause or cancel %s",
+                "cause or cancel %s",
                 w[i].left_behind_count, w[i].left_behind_count == 1 ? "" : "s", aba,
                 w[i].left_behind_count == 1 ? "it" : "them");
         }

@@ -4,8 +4,6 @@
 
 #include "shard/state/rows/reason_show.h"
 
-CHECK_STATIC(EVENT_FIELDS_MAX <= SENTENCE_FIELDS_MAX, "a sentence can use every field of an event");
-
 #define EVENT(id, kind, description, sentence) {kind, sentence},
 static const struct {
     const char *kind;
@@ -51,7 +49,7 @@ static size_t id_of(const struct event_row *e)
 static struct sentence_values values_of(const struct event_row *e, const struct zone *zone)
 {
     struct sentence_values v = {.zone = zone, .now_ms = e->time_ms};
-    for (; v.count < e->fields_count && v.count < SENTENCE_FIELDS_MAX; v.count++) {
+    for (; v.count < e->fields_count && v.count < EVENT_FIELDS_MAX; v.count++) {
         v.fields[v.count] = e->fields[v.count];
     }
     return v;

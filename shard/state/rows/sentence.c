@@ -6,7 +6,7 @@
 #include "shard/ach/calendar/deadline.h"
 #include "shard/ach/format/reason.h"
 
-#define DIGITS_MAX 18
+#define NUMBER_DIGITS 18 /* Any number with this many digits fits an int64_t. */
 
 /* The name that follows the '{' or '[' at s. */
 static struct span name_at(const char *s)
@@ -127,7 +127,7 @@ static bool match(const char *s, struct span text, struct sentence_values *v);
 static bool match_with(struct event_field field, const char *s, struct span text, struct sentence_values *v)
 {
     size_t count = v->count;
-    CHECK(count < SENTENCE_FIELDS_MAX);
+    CHECK(count < EVENT_FIELDS_MAX);
     v->fields[v->count++] = field;
     bool is_match = match(s, text, v);
     v->count = is_match ? v->count : count;
@@ -149,7 +149,7 @@ static bool match_field(const char *s, struct span text, struct sentence_values 
         return false;
     }
     CHECK(form == '#' || form == '.');
-    size_t n = read_digits(text, form == '#' ? DIGITS_MAX : DIGITS_MAX - 2, &f.number);
+    size_t n = read_digits(text, form == '#' ? NUMBER_DIGITS : NUMBER_DIGITS - 2, &f.number);
     if (n > 0 && form == '.') {
         uint64_t cents;
         if (n == text.n || text.p[n] != '.' || read_digits(after(text, n + 1), 2, &cents) != 2) {

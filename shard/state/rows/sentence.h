@@ -11,10 +11,8 @@
 #include "proto/rows.h"
 #include "shard/ach/calendar/zone.h"
 
-#define SENTENCE_FIELDS_MAX 16
-
 struct sentence_values {
-    struct event_field fields[SENTENCE_FIELDS_MAX];
+    struct event_field fields[EVENT_FIELDS_MAX];
     size_t count;
     const struct zone *zone; /* For times; NULL means UTC. */
     int64_t now_ms;          /* A time on another day than this gets its date. */

@@ -100,7 +100,7 @@ static void test_every_stored_wording_matches_itself(void **state)
         struct sentence_values given = {.count = 0}, found = {.count = 0};
         struct bytes text = BYTES_NONE, again = BYTES_NONE;
         for (const char *s = strpbrk(templates[i], "{["); s != NULL; s = strpbrk(s + 1, "{[")) {
-            assert_true(given.count < SENTENCE_FIELDS_MAX);
+            assert_true(given.count < EVENT_FIELDS_MAX);
             given.fields[given.count++] =
                 (struct event_field){span_of(s + 1, strcspn(s + 1, "#.?}")), span_str("x"), 1234};
         }
