@@ -82,7 +82,7 @@ def test_a_million_payments_need_under_100_mib():
 
         done = capped("transfers", "submit", saved(c.dir, "million.ach", nacha_lines(100, 10000)), cpu_s=120, status=0, c=c)
         check(done.peak_mib < 100, f"NACHA took {done.peak_mib:.0f} MiB")
-        refuses(done, "1000000 accepted, 0 folded, 0 rejected")
+        refuses(done, "1000000 accepted, 0 duplicates, 0 rejected")
         same(c.ask("shards", "show", A)["pending"]["entries"], 2 * MILLION, "pending payments")
 
 
@@ -93,7 +93,7 @@ def test_many_files_need_no_more_memory_than_a_few():
         paths = [saved(c.dir, f"{i}.ach", (line.replace("0930A", f"09{i:02}A") for line in nacha_lines(3, 10000))) for i in range(9)]
         done = capped("transfers", "submit", *paths, cpu_s=60, status=0, c=c)
         check(done.peak_mib < 100, f"nine files took {done.peak_mib:.0f} MiB")
-        same(collections.deque(done.out, 1)[0], "270000 accepted, 0 folded, 0 rejected\n", "the total")
+        same(collections.deque(done.out, 1)[0], "270000 accepted, 0 duplicates, 0 rejected\n", "the total")
         wrong = saved(c.dir, "wrong.ach", (line.replace("622091000019", "622091000018") for line in nacha_lines(3, 10000)))
         done = capped("transfers", "submit", *[wrong] * 400, cpu_s=60, c=c)
         check(done.peak_mib < 100, f"400 wrong files took {done.peak_mib:.0f} MiB")
@@ -109,7 +109,7 @@ def test_later_parts_are_not_sent_to_a_shard_that_did_not_answer():
         path = saved(c.dir, "many.jsonl", payment_lines(45000))
         done = c.cli("transfers", "submit", path, "-o", "jsonl", "--timeout", "2s")
         reasons = [json.loads(line)["reason"] for line in done.stdout.splitlines()]
-        same(set(reasons[5000:]), {"not sent, because the shard did not answer an earlier part"}, "reasons after the first request")
+        same(set(reasons[5000:]), {"not sent, because the shard did not respond to an earlier part of the submission"}, "reasons after the first request")
         same(len(reasons), 45000, "results")
 
 
@@ -125,7 +125,7 @@ def test_a_file_stops_at_a_part_that_is_not_answered():
             for node in c.others(leader):
                 node.kill()
             reasons = [json.loads(line).get("reason") for line in process.stdout]
-        same((len(reasons), reasons[-1]), (100000, "not sent, because the shard did not answer an earlier part"), "results")
+        same((len(reasons), reasons[-1]), (100000, "not sent, because the shard did not respond to an earlier part of the submission"), "results")
 
 
 def test_a_reader_that_stops_does_not_stop_the_submission():
@@ -145,20 +145,20 @@ def test_oversized_json_is_refused():
         check(done.peak_mib < 100, f"rejected lines took {done.peak_mib:.0f} MiB")
         same(list(collections.deque(done.out, 2)),
              [f"{d}/empty.jsonl:1: rejected: account is missing (999999 more: lines 2, 3, 4, 5, 6, ...)\n",
-              "0 accepted, 0 folded, 1000000 rejected\n"], "the end of the answer")
+              "0 accepted, 0 duplicates, 1000000 rejected\n"], "the end of the answer")
         for count, words in ((20 * MILLION, "larger than 4 MiB"), (MILLION, "more than 12000 JSON values")):
             path = saved(d, "metadata.json", ['{"id":"big","metadata":[', *repeated("{},", count), "{}]}"])
             refuses(capped(*submit, path), words)
         plan = saved(d, "plan.json", ["[", *repeated("{},", 20 * MILLION), "{}]"])
         node = saved(d, "n1.yaml", [f"cluster: test\nnode: n1\ndata_dir: {d}/n1\npeer: ipc://{d}/p1\nclient: ipc://{d}/c1\nnodes:\n",
                                     *(f"  n{i}: {{peer: 'ipc://{d}/p{i}', client: 'ipc://{d}/c{i}'}}\n" for i in (1, 2))])
-        refuses(capped("recover", "apply", plan, os.devnull, "--config", node), "this is no plan")
+        refuses(capped("recover", "apply", plan, os.devnull, "--config", node), "the file is not a plan")
         with open(os.path.join(d, "huge.ach"), "wb") as f:
             f.truncate((2 << 30) + 1)
-        refuses(capped(*submit, f.name, cpu_s=1), "more than 2 GiB")
-        refuses(capped("ach", "check", "/dev/zero", cpu_s=1), "no NACHA file")
+        refuses(capped(*submit, f.name, cpu_s=1), "larger than 2 GiB")
+        refuses(capped("ach", "check", "/dev/zero", cpu_s=1), "not a NACHA file")
         with open("/dev/zero", "rb") as f:
-            refuses(capped(*submit, stdin=f, env={"TMPDIR": "/nowhere"}), "set TMPDIR")
+            refuses(capped(*submit, stdin=f, env={"TMPDIR": "/nowhere"}), "Set TMPDIR")
 
 
 def test_json_that_ends_with_ctrl_z_loses_nothing():
@@ -187,7 +187,7 @@ def test_configuration_limits():
 
         judge(originators(5001), status=0)
         judge(originators(20000), status=0, cpu_s=30)
-        refuses(judge(originators(20001), cpu_s=30), "20000 are allowed")
+        refuses(judge(originators(20001), cpu_s=30), "the limit is 20000")
         refuses(judge(["a: " + "[" * 17 + "]" * 17]), "16")
         refuses(judge(["a: [", *repeated("1,", 401000), "]"]), "400000")
         refuses(judge(repeated("# comment\n", 400000)), "3670016 bytes")

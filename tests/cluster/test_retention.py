@@ -59,7 +59,7 @@ def test_what_was_sent_goes_and_its_ids_stay():
         same(sums.returncode, 0, "hashes of the archive, by coreutils")
         for node in c.nodes:
             until(f"{node.name} has removed it", lambda node=node: not c.files(A, to=[node]), limit=60)
-        check("removed from every replica" in c.run("files", "get", name, status=4).stderr, "files get tells")
+        check("deleted from every replica" in c.run("files", "get", name, status=4).stderr, "files get tells")
         until("its payments have gone", lambda: not c.ask("transfers", "list", A)["transfers"])
         check("sent in file 1" in c.run("transfers", "show", paid[0]["id"], status=4).stderr, "transfers show tells")
         # Years later, without a cluster.
@@ -75,8 +75,8 @@ def test_what_was_sent_goes_and_its_ids_stay():
         same(sorted(os.listdir(copied)), sorted(strangers), "what is left after the audit_retention")
         for node in c.nodes[1:]:
             same(len(copies(c, node)), 1, f"copies in the audit_dir of {node.name}")
-        again = {(row["outcome"], row["reason"].partition(": do not")[0]) for row in c.submit(paid)}
-        same(again, {("rejected", "too old: this id was accepted before and paid, in file 1")}, "what came again")
+        again = {(row["outcome"], row["reason"].partition(". Do not")[0]) for row in c.submit(paid)}
+        same(again, {("rejected", "too old: this ID was accepted before and paid, in file 1")}, "what came again")
         c.accept(transfers(A, 1))
         c.hashes_equal(A)
         same(len(bank.files()), 1, "files at the bank")

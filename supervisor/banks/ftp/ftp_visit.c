@@ -136,7 +136,7 @@ static void look_closer(struct ftp_visit *w, enum bank_place place, const char *
         ftp_visit_say(w, BANK_FAILED, &replies[0],
                       place == BANK_DROP ? "cannot open drop_dir" : "cannot open staging_dir", dir);
     } else if (!ftp_is_done(&replies[1]) || !ftp_line_stands(w->line)) {
-        ftp_visit_say(w, BANK_FAILED, &replies[1], "listing", dir);
+        ftp_visit_say(w, BANK_FAILED, &replies[1], "cannot list", dir);
     } else if (s.is_found) {
         ftp_visit_answer(w->request, BANK_DOUBT,
                          "the server lists the file but does not report its size. The node will check again");
@@ -232,8 +232,8 @@ bool ftp_visit_store(struct ftp_visit *w, enum bank_place place, const char *nam
     if (size_bytes != data.n) {
         r->answer = BANK_DOUBT;
         (void)snprintf(r->text, sizeof r->text,
-                       "cannot write a file in %.80s: the server reported success but has only %llu of %zu "
-                       "bytes. The node retries automatically",
+                       "cannot write a file in %.80s: the server reported success but has %llu of %zu bytes. "
+                       "The node retries automatically",
                        ftp_visit_dir(w, place), (unsigned long long)size_bytes, data.n);
         take_away(w, place, name);
         return false;
