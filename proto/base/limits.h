@@ -325,7 +325,7 @@
 #define SUBMIT_ENTRIES_MAX 4    /* Of one shard under way at once. */
 #define TWINS_MAX 65536         /* Transfers of a day that one shard's leader knows again. */
 
-/* --- Transfers (docs/ach.md) ---------------------------------------------- */
+/* --- Transfers (docs/ach-files.md) ---------------------------------------------- */
 #define REJECTION_TEXT_SIZE 256      /* Of the message of one error in a payment. */
 #define REJECTION_MORE_SIZE_MAX 2048 /* Of a payment's errors after the first one. */
 #define REJECTION_MORE_TOTAL_BYTES \

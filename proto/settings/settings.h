@@ -26,7 +26,7 @@ enum missed_policy { MISSED_NEXT_WINDOW = 1, MISSED_UPLOAD_LATE_UNTIL, MISSED_HO
 enum line_ends { LINE_ENDS_LF = 1, LINE_ENDS_CRLF, LINE_ENDS_NONE };
 enum confirm_kind { CONFIRM_SIZE = 1, CONFIRM_HASH, CONFIRM_READBACK, CONFIRM_NONE };
 
-/* What an endpoint can promise (docs/upload.md). */
+/* What an endpoint can promise (docs/design/upload.md). */
 enum bank_class {
     BANK_CLASS_UNKNOWN, /* Nobody got so far as to find out. */
     BANK_CLASS_FULL,    /* Exactly once. */
@@ -37,7 +37,7 @@ enum bank_class {
 };
 const char *bank_class_name(enum bank_class c); /* "unknown", "full", "hold", "direct", "none" */
 
-/* How a file gets its final name, and what is done where that is in doubt (docs/upload.md).
+/* How a file gets its final name, and what is done where that is in doubt (docs/design/upload.md).
  * Zero is the default, and what endpoints of level 1 do. */
 enum rename_kind { RENAME_AUTO, RENAME_POSIX, RENAME_V3, RENAME_NONE, RENAME_KINDS };
 enum doubt_policy { ON_DOUBT_HOLD, ON_DOUBT_RESEND, ON_DOUBT_POLICIES };
@@ -155,7 +155,7 @@ struct hook_way {
 };
 
 /* It hears of events: as they are, or of files that were handed in, as achgateway tells it
- * (docs/migrating-from-achgateway.md). */
+ * (docs/achgateway.md). */
 enum hook_form { HOOK_FORM_OWN, HOOK_FORM_ACHGATEWAY, HOOK_FORMS };
 
 /* It is asked about each payment, which is held until then. */

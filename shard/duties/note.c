@@ -254,7 +254,7 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
         return SPAN_NONE;
     }
     /* A payment of a dry run has no index, and must not be remembered. */
-    if (r->outcome == OUTCOME_ACCEPTED && r->index != 0 && d != NULL && d->zone != NULL) {
+    if (r->outcome == OUTCOME_ACCEPTED && r->index != 0 && twin_hash != 0 && d != NULL && d->zone != NULL) {
         struct day today = zone_local(d->zone, duty_now_ms(q->env)).day;
         earlier = twins_meet(&q->twins, today, twin_hash, r->index);
     }

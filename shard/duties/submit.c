@@ -34,7 +34,7 @@ struct part {
 
 struct aside {
     unsigned notes;
-    uint64_t twin; /* twins_hash() */
+    uint64_t twin; /* twins_hash(); 0: it is meant to repeat a payment. */
 };
 
 struct submit_entry {
@@ -276,7 +276,7 @@ static void entry_add(struct submit_entry *e, const struct transfer *t, size_t p
         e->transfers = mem_realloc(e->transfers, e->cap * sizeof e->transfers[0]);
     }
     e->transfers[e->count] = *t;
-    e->asides[e->count] = (struct aside){notes, twins_hash(t)};
+    e->asides[e->count] = (struct aside){notes, t->retries.n > 0 ? 0 : twins_hash(t)};
     e->places[e->count++] = place;
 }
 

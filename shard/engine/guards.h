@@ -1,5 +1,5 @@
 /* The guards around libraft 0.22.1: each closes a defect of that version which
- * would lose money or stop a group (docs/raft.md).
+ * would lose money or stop a group (docs/design/raft.md).
  *
  * Pure functions over libraft's public structures; nothing here is kept. In a
  * test build the planted bug "guard-gN" (proto/base/fault.h) switches guard N off. */

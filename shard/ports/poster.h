@@ -20,7 +20,7 @@ struct post_question {
     char reason[REASON_SIZE_MAX + 1];
 };
 
-/* What a client of achgateway hears (docs/migrating-from-achgateway.md): what became of a file that it has handed in, and
+/* What a client of achgateway hears (docs/achgateway.md): what became of a file that it has handed in, and
  * what came from the bank. */
 enum receipt_kind {
     RECEIPT_UPLOADED,  /* It, or part of it, is at the bank. */

@@ -18,7 +18,7 @@
  *   counts, and what is queued finds nothing to rename.
  * - What nobody can close: two requests for one T that the server carries out in the same moment
  *   (a push that was queued for more than settle, and T being taken back), and with class direct a
- *   write that was queued for so long. docs/upload.md tells operators.
+ *   write that was queued for so long. docs/design/upload.md tells operators.
  *
  * A file that was staged under one class and meets another keeps its own: nobody pushes it by the
  * rules of a class that its earlier leaders don't know. Before it is staged nothing is lost by a

@@ -10,7 +10,7 @@
 struct shard_upload_status {
     uint64_t file;                         /* 0: the endpoint is probed. */
     char stream[STREAM_NAME_SIZE_MAX + 1]; /* Whose way to the bank it is; "": the shard's own. */
-    const char *step;                      /* As in docs/upload.md: "claim", "witness", "put", ... */
+    const char *step;                      /* As in docs/design/upload.md: "claim", "witness", "put", ... */
     uint32_t tries;                        /* Failures in a row. */
     const char *last_error;                /* Of the bank; "" when none. */
     uint64_t sent_bytes;                   /* Of the file, to the bank's server, by this attempt. */

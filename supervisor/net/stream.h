@@ -1,7 +1,7 @@
 /* Messages over TCP or a local socket, in clear or under TLS, on a libuv loop.
  *
  * On the wire it is what NNG's and nanomsg's REQ and REP sockets speak (the "SP" mapping;
- * docs/wire.md), so programs may use those libraries. After TLS, if there is any, both sides
+ * docs/design/raft.md), so programs may use those libraries. After TLS, if there is any, both sides
  * greet at once; then each message has its length in front of it.
  *
  * What is sent in one turn of the loop leaves together, and one read may bring many

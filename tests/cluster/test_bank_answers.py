@@ -118,7 +118,7 @@ def seal_paused(c, payments):
 
 def test_delivery_by_hand():
     with Cluster() as c:
-        d = Desk(c)
+        d = Desk(c, ack_forms=FORMS)
         taken, canceled = transfers(A, 2, amount=125000)
         seal_paused(c, [taken])
         c.run("status", "--check")  # A pause is not ill health.
@@ -138,6 +138,8 @@ def test_delivery_by_hand():
         seal_paused(c, [canceled])
         c.run("files", "cancel", A, 3, "--reason", "delivered through the portal")
         same(status_of(c, canceled), "cancelled", "after the runbook of 0.2.0")
+        d.put(f"{c.ask('files', 'show', A, 3)['name']};1;OK\n".encode())
+        same((status_of(c, canceled), list(open_items(c))), ("unknown", ["contradicted-3"]), "after the bank has accepted it")
         said = c.cli("files", "resolve", A, 3, "--as", "uploaded", "--reason", "portal").stdout
         check("submitted again under new IDs" in said, f"the warning: {said}")
         check(status_of(c, canceled) in ("sent", "settled"), "a corrected file's payment is paid")

@@ -10,7 +10,7 @@ from harness import A, Cluster, main, same, transfers, until
 from vsftpd import Vsftpd
 
 # Where the first leader of a file ends, and what the next one makes of it by itself: "What the next leader finds" in
-# docs/upload.md, and the rows of test_shard_upload_classes.c.
+# docs/design/upload.md, and the rows of test_shard_upload_classes.c.
 RENAMED = [
     ("upload.claimed", "uploaded"),
     ("upload.witness", "uploaded"),

@@ -241,13 +241,13 @@ def test_a_duplicate_file():
         o.close()
         sent = bank.files()[0].data
         files = []
-        for modifier in (b"X", b"Y", b"Z"):
+        for modifier in (b"X", b"Y"):
             o.write("payroll.ach", sent[:33] + modifier + sent[34:])
             files += o.c.ask("transfers", "submit", "payroll.ach")["files"]
         o.wait_items("duplicate")
-        o.here["ach-1234567890-2611300930B"] = files[1]["id"]
+        o.here["ach-1234567890-2611300930B"] = files[0]["id"]
         o.run("Duplicate", "transfers list", "transfers show", "transfers release")
-        o.here["ach-1234567890-2611300930B"] = files[2]["id"]
+        o.here["ach-1234567890-2611300930B"] = files[1]["id"]
         o.run("Duplicate", "transfers cancel")
         o.wait_items()
 

@@ -14,6 +14,7 @@ from harness import A, B, Cluster, check, main, routing_number, same, transfers,
 # Those of an upload at the server.
 POINTS = ["upload.witness", "upload.staging", "upload.put", "upload.staged", "upload.before-rename", "upload.renamed",
           "upload.synced", "upload.before-uploaded"]
+os.environ["RES_OPTIONS"] = "attempts:0"  # An unknown host name fails without a query to a name server.
 
 
 def sftp_cluster():

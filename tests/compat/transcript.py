@@ -18,7 +18,7 @@ from harness import Failure, check, program, routing_number, until
 METHODS = ("GET", "POST", "PUT", "DELETE")
 # Sentences for people may be reworded.
 PROSE = {"text", "why", "advice", "detail", "title", "help", "note", "held_why", "reason", "summary", "check", "say",
-         "ask_the_bank", "waits", "waits_for"}
+         "ask_the_bank", "reason_text", "waits", "waits_for"}
 # Values that depend on who leads, or on the program that answers.
 VOLATILE = {"answered_by", "leader", "term", "commit_index", "applied_index", "match_index", "lag", "role", "version"}
 # Lists whose rows come and go with the machine's load.

@@ -8,7 +8,7 @@ bank tells. After each event: never twice, never half (but for class direct), ne
 and missing, and somebody always has something to do until the file rests. Leaders walk by the
 table of steps.txt, which is the program's (test_shard_upload_model).
 
-What is assumed (docs/upload.md): a server never carries out two renames of one name at the same
+What is assumed (docs/design/upload.md): a server never carries out two renames of one name at the same
 moment, and no request waits there for longer than settle, or not so that it dies half way.
 
 usage: upload.py [--trace]   all classes; then protocols with a mistake in them, which must fail

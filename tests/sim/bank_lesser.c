@@ -1,10 +1,10 @@
-/* Servers that promise less than an atomic rename (docs/upload.md): classes hold and direct.
+/* Servers that promise less than an atomic rename (docs/design/upload.md): classes hold and direct.
  *
  * hold: a rename makes the new name and removes the old one a moment later; never, when the server's
  * process ends in between. direct: nothing is renamed, a file grows under its final name, and the
  * bank takes it when nobody writes it any more, whole or not.
  *
- * What docs/upload.md says that nobody can close is not done here: two requests for one copy that are
+ * What docs/design/upload.md says that nobody can close is not done here: two requests for one copy that are
  * carried out in the same moment. Who renames a copy waits for what is half done with it. */
 #include <string.h>
 

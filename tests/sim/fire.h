@@ -1,4 +1,4 @@
-/* All machines are lost, and another cluster goes on with what a backup has (docs/recovery.md). */
+/* All machines are lost, and another cluster goes on with what a backup has (docs/backup.md). */
 #ifndef TESTS_SIM_FIRE_H
 #define TESTS_SIM_FIRE_H
 

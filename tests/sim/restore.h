@@ -1,4 +1,4 @@
-/* One shard is lost, and comes back from a backup while its cluster runs (docs/recovery.md). */
+/* One shard is lost, and comes back from a backup while its cluster runs (docs/backup.md). */
 #ifndef TESTS_SIM_RESTORE_H
 #define TESTS_SIM_RESTORE_H
 

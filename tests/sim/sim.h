@@ -4,7 +4,7 @@
  * Everything that happens is an event on one heap; what happens at random comes
  * from one generator. So a seed gives the same run to the last event. The
  * nodes are the product's own (supervisor/node/node.h); only what is behind the
- * seams is made here. README.md says what is in which file. */
+ * seams is made here. */
 #ifndef TESTS_SIM_SIM_H
 #define TESTS_SIM_SIM_H
 
@@ -82,7 +82,7 @@ void sim_trace(struct sim *s, const struct sim_host *host, const char *what, uin
 /* And each '$' for a word, static too. */
 void sim_trace_words(struct sim *s, const struct sim_host *host, const char *what, const char *word,
                      const char *word2, uint64_t a, uint64_t b);
-/* A broken invariant, by its number (docs/simulator.md): prints seed, number, the
+/* A broken invariant, by its number (docs/testing.md): prints seed, number, the
  * last events, the command that repeats it, and ends the process with status 1. */
 _Noreturn void sim_fail(struct sim *s, const char *invariant, const char *fmt, ...) PRINTF_LIKE(3, 4);
 

@@ -1,4 +1,4 @@
-/* The effective entry date of a transfer (docs/ach.md, Dates). */
+/* The effective entry date of a transfer (docs/ach-files.md, Dates). */
 #ifndef SHARD_ACH_CALENDAR_EFFECTIVE_H
 #define SHARD_ACH_CALENDAR_EFFECTIVE_H
 

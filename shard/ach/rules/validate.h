@@ -26,7 +26,7 @@ MUST_USE enum sg_err ach_validate(const struct settings *s, const struct transfe
 /* Run the same checks, and add an error to r for each bad field. */
 void ach_validate_all(const struct settings *s, const struct transfer *t, struct rejection *r);
 
-/* The two-digit transaction code (docs/ach.md), or 0 when there is none:
+/* The two-digit transaction code (docs/ach-files.md), or 0 when there is none:
  * a debit of a loan is a reversal only, and has no prenote. */
 unsigned ach_transaction_code(const struct transfer *t);
 

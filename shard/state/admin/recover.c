@@ -1,5 +1,5 @@
 /* A shard goes on in another cluster than the one that had it: restored from a backup, or taken over from what is left
- * after a majority was lost (docs/recovery.md).
+ * after a majority was lost (docs/backup.md).
  *
  * Its rows are those of some moment. The old cluster may have gone on behind it, for hours or for one entry, and nobody
  * can ask it. Whatever was on its way at that moment, or waited for its cut-off, it may have sent. That money must not go

@@ -1,4 +1,4 @@
-/* Files whose endpoint promises less than all, and files that are sent again (docs/upload.md).
+/* Files whose endpoint promises less than all, and files that are sent again (docs/design/upload.md).
  * Private to shard/state/. */
 #ifndef SHARD_STATE_FILES_PUSH_H
 #define SHARD_STATE_FILES_PUSH_H

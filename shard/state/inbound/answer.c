@@ -178,7 +178,10 @@ static enum sg_err take(struct apply *a, const struct command_answer *x, uint64_
         return SG_OK;
     }
     enum sg_err err = store_get_file(a->rows, x->file, a->arena, &f);
-    if (err != SG_OK || f.attempts_count == 0) {
+    /* Someone may have downloaded a file, canceled it here and delivered it by hand. */
+    bool may_be_at_bank = err == SG_OK && (f.attempts_count > 0 ||
+                                           (a->command->level >= LEVEL_STATUS && f.state == FILE_ABANDONED));
+    if (!may_be_at_bank) {
         *why = span_str(err == SG_OK ? "this file was never sent" : "this file is not there any more");
         return err == SG_NOTFOUND ? SG_OK : err;
     }

@@ -1,5 +1,5 @@
 /* File ID modifiers of a creation day as a bit mask: A to Z, then 0 to 9
- * (docs/ach.md). */
+ * (docs/ach-files.md). */
 #ifndef SHARD_STATE_ROWS_MODIFIER_H
 #define SHARD_STATE_ROWS_MODIFIER_H
 

@@ -1,4 +1,4 @@
-/* A door for clients of achgateway: its paths, its answers, our verbs (docs/migrating-from-achgateway.md).
+/* A door for clients of achgateway: its paths, its answers, our verbs (docs/achgateway.md).
  *
  * What a file or a cut-off is stays as everywhere here, and so do rights, limits and the audit trail: a route turns a
  * request into those of the table of verbs, and their answers into what such a client reads. */

@@ -1,4 +1,4 @@
-/* A configuration file of achgateway, as ours (docs/migrating-from-achgateway.md). Pure.
+/* A configuration file of achgateway, as ours (docs/achgateway.md). Pure.
  *
  * That file knows no routing numbers, no companies and none of our secrets: where those belong stands a text that
  * 'shardgate apply' refuses, so that nothing is forgotten. */

@@ -1,4 +1,4 @@
-/* Every key of achgateway's configuration, and what has taken its place. docs/migrating-from-achgateway.md has the same. */
+/* Every key of achgateway's configuration, and what has taken its place. */
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>

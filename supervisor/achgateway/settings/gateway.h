@@ -1,4 +1,4 @@
-/* Names that clients of achgateway use for our routing numbers (docs/migrating-from-achgateway.md).
+/* Names that clients of achgateway use for our routing numbers (docs/achgateway.md).
  *
  * A client hands each file in under a shard key, often that of a customer. Keys are mapped to shards by name, and a shard
  * there is a routing number here, or one of its streams. */

@@ -2,7 +2,7 @@
  *
  * An FTP server promises little: whether a rename is one step, whether anything outlives its
  * power, whether a name that it refuses to show is absent. So such an endpoint is of class hold, or
- * of class direct where nothing can be renamed (docs/upload.md), and no answer is believed that a look
+ * of class direct where nothing can be renamed (docs/design/upload.md), and no answer is believed that a look
  * can't confirm:
  *
  * - BANK_ABSENT: its size is refused, its directory can be gone to, and a listing is without it.

@@ -177,7 +177,12 @@ enum cli_exit run_file_take(struct cli *c)
     status = status == CLI_DONE ? cli_confirmed(c, shard, &answer, cli_act) : status;
     if (status == CLI_DONE && takes && json_object_get(answer, "proposal") == NULL) {
         status = wait_for_fence(c, shard);
-        status = status == CLI_DONE ? cli_write_file(c, path, span_bytes(&file)) : status;
+        if (status == CLI_DONE && cli_write_file(c, path, span_bytes(&file)) != CLI_DONE) {
+            status = cli_fail(
+                c, CLI_FAILED,
+                "the file is taken, and will not be uploaded. Run this command again with another --out, "
+                "or give the file back with --undo");
+        }
     }
     if (status == CLI_DONE) {
         CHECK(json_object_set_new(answer, "routing_number", json_string(aba_text(shard, aba))) == 0);

@@ -231,6 +231,7 @@ static const struct column files[] = {
     {"BUILT BY", "built_by", CELL_TEXT, true},
     {"UPLOADED", "uploaded_at", CELL_TIME, true},
     {"CONFIRMATION", "confirmation", CELL_TEXT, true},
+    {"TAKEN", "taken_at", CELL_TIME, .is_rare = true},
     {"BANK ANSWER", "answer", CELL_TEXT, .is_rare = true},
     {"NAME", "name", CELL_TEXT},
 };

@@ -1,6 +1,6 @@
 /* Questions of somebody whose money goes through this, and of somebody who has to
  * answer the telephone: what if the configuration, the calendar, the clock or an
- * operator changes while a window or a file is under way? docs/what-if.md names
+ * operator changes while a window or a file is under way? docs/design/what-if.md names
  * the test of each question. */
 #include <setjmp.h>
 #include <stdarg.h>

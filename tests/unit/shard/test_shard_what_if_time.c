@@ -1,5 +1,5 @@
 /* Questions about days, clocks and cut-offs: daylight saving, midnight, leap days,
- * clocks that are wrong, cut-offs that are moved. docs/what-if.md names the test of
+ * clocks that are wrong, cut-offs that are moved. docs/design/what-if.md names the test of
  * each question. */
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,4 +1,4 @@
-/* What banks write of our files, each in its own way. The first two forms are those of docs/inbound.md. */
+/* What banks write of our files, each in its own way. The first two forms are those of docs/returns.md. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -431,7 +431,7 @@ static void test_words_end_a_hold(void **state)
         assert_int_equal(say(w, words[i].kind, words[i].as_uploaded, "asked the bank"), SG_OK);
         world_run(w, 10 * SECOND_MS);
         assert_int_equal(world_file_state(w, 1), words[i].state);
-        /* What a write that is queued for minutes does, nobody can help (docs/upload.md). */
+        /* What a write that is queued for minutes does, nobody can help (docs/design/upload.md). */
         if (words[i].promise == BANK_CLASS_HOLD && !words[i].is_released_before) {
             assert_int_equal(world_release(w), 1);
         }

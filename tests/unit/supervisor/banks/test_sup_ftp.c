@@ -352,8 +352,9 @@ static void test_servers_that_cannot_be_reached(void **state)
     rig_make(&r, FTPD_VSFTPD, FTP_TLS_NONE, "");
     ftpd_stop(&r.ftpd);
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "Connection refused");
-    r.endpoint.ftp.host = span_str("no-such-bank.invalid");
-    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot resolve host no-such-bank.invalid");
+    r.endpoint.ftp.host =
+        span_str("no-such-bank..invalid"); /* The empty label keeps the query off the network. */
+    assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "cannot resolve host no-such-bank..invalid");
     r.endpoint.ftp.host = span_str("127.0.0.1");
     r.endpoint.ftp.source_address = span_str("192.0.2.1");
     assert_text(ask(&r, BANK_PROBE, "probe"), BANK_FAILED, "source_address");

@@ -1,4 +1,4 @@
-/* What operators of other systems complain of (docs/what-if.md), where no test of one part shows it. */
+/* What operators of other systems complain of (docs/design/what-if.md), where no test of one part shows it. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -179,7 +179,7 @@ static void test_a_handshake_that_nobody_answers(void **state)
     talk_until_good(0);
 }
 
-/* A socket of NNG 1.5.2 waited for itself once in some hundred times, and never connected again (docs/bugs.md). */
+/* A socket of NNG 1.5.2 waited for itself once in some hundred times, and never connected again (docs/design/storage.md). */
 static void test_frames_while_a_session_breaks(void **state)
 {
     (void)state;
