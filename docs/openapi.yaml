@@ -118,7 +118,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612271159Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
+            example: "101 123000000 1230000002612271212Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
               \                 1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021      \
               \ GOLDIE LOCKS            0123000000000017\n"
       responses:
@@ -135,7 +135,7 @@ paths:
               example:
                 v: 1
                 routing_number: '123000000'
-                id: ach-123000000-2612271159Z
+                id: ach-123000000-2612271212Z
                 outcome: accepted
                 entries: 1
                 debit_cents: 0
@@ -214,7 +214,7 @@ paths:
                   status: returned
                   seq: 1
                   index: 8
-                  accepted_at: '2026-12-27T11:59:07.620Z'
+                  accepted_at: '2026-12-27T12:12:37.002Z'
                   originator: acme
                   sec: PPD
                   entry_description: SALARY
@@ -276,7 +276,7 @@ paths:
                 returnable_until: '2026-12-30'
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T11:59:07.620Z'
+                accepted_at: '2026-12-27T12:12:37.002Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -369,7 +369,7 @@ paths:
                 status: returned
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T11:59:07.620Z'
+                accepted_at: '2026-12-27T12:12:37.002Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -394,9 +394,9 @@ paths:
                 batch: 1
                 trace_number: '123000000000001'
                 attempts: 1
-                uploaded_at: '2026-12-27T11:59:08.664Z'
+                uploaded_at: '2026-12-27T12:12:38.352Z'
                 steps:
-                - {what: accepted, time: '2026-12-27T11:59:07.620Z', index: 8, text: committed by a quorum and applied}
+                - {what: accepted, time: '2026-12-27T12:12:37.002Z', index: 8, text: committed by a quorum and applied}
         default: {$ref: '#/components/responses/Problem'}
   /v1/find/{aba}:
     get:
@@ -459,7 +459,7 @@ paths:
               example:
                 v: 1
                 transfers:
-                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 47, accepted_at: '2026-12-27T11:59:08.558Z',
+                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 47, accepted_at: '2026-12-27T12:12:38.068Z',
                   originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '******',
                   amount: 120, name: Goldie Locks, individual_id: T0000020, cancelled_index: 48}
                 next: 0
@@ -674,7 +674,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 22
+                index: 21
                 file: 0
                 window: ''
                 text: ''
@@ -747,7 +747,7 @@ paths:
               example:
                 v: 1
                 open_items:
-                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T11:59:08.931Z', text: 1
+                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T12:12:38.764Z', text: 1
                     exception ($123.45) in returns or NOCs that need review, why: '', command: shardgate exceptions list 123000000}
         default: {$ref: '#/components/responses/Problem'}
   /v1/open-items/{aba}/{id}/acknowledge:
@@ -787,7 +787,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 146
+                index: 148
                 file: 0
                 window: ''
                 text: ''
@@ -906,8 +906,8 @@ paths:
               example:
                 v: 1
                 windows:
-                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T11:59:15.727Z', manual: true, late: false,
-                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 207, upload_by: null}
+                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T12:12:47.862Z', manual: true, late: false,
+                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 210, upload_by: null}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -973,7 +973,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 223, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 226, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/release:
     post:
@@ -1004,7 +1004,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 230, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 233, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1107,7 +1107,7 @@ paths:
                 batches: 1
                 debit_cents: 0
                 credit_cents: 121
-                sha256: 357bb2acea98abf8e9f0ef238c6225819f4d624861f55a5ff00ee8dd48ab0509
+                sha256: c90caae0204caef1c6e77cdd9abb4d143d44874a5122ec41d613729f801c2d09
                 attempts: 2
                 built_by: n1
                 uploaded_at: null
@@ -1118,7 +1118,7 @@ paths:
                 v: 1
                 modifier: C
                 creation_date: '2026-12-27'
-                creation_time: '11:59'
+                creation_time: '12:12'
                 size_bytes: 950
                 encrypted_bytes: null
                 encrypted_sha256: null
@@ -1128,10 +1128,10 @@ paths:
                 offsets: 0
                 trace_start: 17
                 settings_version: 7
-                sealed_at: '2026-12-27T11:59:11.643Z'
-                sealed_index: 130
+                sealed_at: '2026-12-27T12:12:42.216Z'
+                sealed_index: 133
                 events_from: 71
-                attempt: 150
+                attempt: 152
                 claimed_by: n1
                 term: 2
                 cancel_wanted: false
@@ -1142,6 +1142,7 @@ paths:
                 sent_again: asked for by treasury
                 reason: asked for by treasury
                 evidence: null
+                evidence_text: null
                 totals_file: null
                 totals_of: null
                 waits_for: null
@@ -1197,7 +1198,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 227
+                index: 230
                 file: 5
                 window: ''
                 text: ''
@@ -1246,7 +1247,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612271159C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
+              example: "101 123000000 1230000002612271212C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
                 \                   1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021  \
                 \     GOLDIE LOCKS            0123000000000017\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -1287,10 +1288,10 @@ paths:
                 batches: 2
                 debit_cents: 103
                 credit_cents: 652
-                sha256: 8c5628ac375b7f4d6b574142751fcadf735af9693258fa6d88470ab8fd3d8f43
+                sha256: 14181769f407abc2738592fd0c4ed853e870959686f4e695567ee2d44cd22f26
                 attempts: 1
                 built_by: n1
-                uploaded_at: '2026-12-27T11:59:08.664Z'
+                uploaded_at: '2026-12-27T12:12:38.352Z'
                 upload_by: null
                 overdue: false
                 confirmation: null
@@ -1382,7 +1383,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 221, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 224, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/release:
     post:
@@ -1417,7 +1418,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 225, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 228, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1463,7 +1464,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 213
+                index: 216
                 file: 5
                 window: ''
                 text: ''
@@ -1516,7 +1517,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 157
+                index: 159
                 file: 3
                 window: ''
                 text: ''
@@ -1564,7 +1565,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 201
+                index: 202
                 file: 4
                 window: ''
                 text: ''
@@ -1615,7 +1616,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 142, file: 3, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 144, file: 3, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1660,7 +1661,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 148
+                index: 150
                 file: 3
                 window: ''
                 text: ''
@@ -1709,7 +1710,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 161
+                index: 163
                 file: 3
                 window: ''
                 text: ''
@@ -1810,7 +1811,7 @@ paths:
                 v: 1
                 returns:
                 - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: Untimely Return, side: debit, amount: 12345, settled: '2026-12-28',
-                  time: '2026-12-27T11:59:08.931Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
+                  time: '2026-12-27T12:12:38.764Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
                   fault: unknown_trace, why: no payment of this routing number has that trace number, advice: 'if your bank''s return was correct,
                     contest the dishonor within two banking days with ''shardgate returns contest''. Otherwise, book it manually'}
                 next: 0
@@ -1850,7 +1851,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Item'}
               example: {item: 1, kind: return, state: matched, transfer: T0000001, code: R03, reason: No Account/Unable to Locate Account, side: credit,
-                amount: 101, settled: '2026-12-27', time: '2026-12-27T11:59:08.873Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
+                amount: 101, settled: '2026-12-27', time: '2026-12-27T12:12:38.603Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
                 v: 1, inbound_name: RET1.ach, records: read, account: '******', name: GOLDIE LOCKS, individual_id: T0000001, rdfi: 091000019,
                 account_type: checking, information: ''}
         default: {$ref: '#/components/responses/Problem'}
@@ -1998,7 +1999,7 @@ paths:
                 v: 1
                 changes:
                 - {item: 3, kind: change, state: matched, transfer: T0000006, code: C01, reason: Incorrect DFI Account Number, side: credit, amount: 0,
-                  settled: '2026-12-27', time: '2026-12-27T11:59:08.873Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
+                  settled: '2026-12-27', time: '2026-12-27T12:12:38.603Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -2039,7 +2040,7 @@ paths:
                 v: 1
                 exceptions:
                 - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: Untimely Return, side: debit, amount: 12345, settled: '2026-12-28',
-                  time: '2026-12-27T11:59:08.931Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
+                  time: '2026-12-27T12:12:38.764Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
                   fault: unknown_trace, why: no payment of this routing number has that trace number, advice: 'if your bank''s return was correct,
                     contest the dishonor within two banking days with ''shardgate returns contest''. Otherwise, book it manually'}
                 next: 0
@@ -2080,7 +2081,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 101, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 104, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2121,7 +2122,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 97, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 100, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2164,8 +2165,8 @@ paths:
               example:
                 v: 1
                 inbound:
-                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 8c5628ac375b7f4d6b574142751fcadf735af9693258fa6d88470ab8fd3d8f43,
-                  changed_at: null, begun_at: '2026-12-27T11:59:09.104Z', ended_at: '2026-12-27T11:59:09.147Z', removed_at: null, lines: 20, items: 8,
+                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 14181769f407abc2738592fd0c4ed853e870959686f4e695567ee2d44cd22f26,
+                  changed_at: null, begun_at: '2026-12-27T12:12:39.030Z', ended_at: '2026-12-27T12:12:39.138Z', removed_at: null, lines: 20, items: 8,
                   odd: 0, same_as: null, by: user/admin, reason: ''}
                 next: 1
                 more: false
@@ -2191,7 +2192,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612271159A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
+            example: "101 123000000 1230000002612271212A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
               \                 1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001      \
               \ GOLDIE LOCKS            1091000017700001\n"
       responses:
@@ -2200,8 +2201,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: c649a16aa26412f7816f3387d0d176986c2fdfe8735a3762fe5f281e7abc51b7,
-                changed_at: null, begun_at: '2026-12-27T11:59:08.842Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
+              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: ad5f9187e65238761e16f7114536dbcd131e6e06e9c611b290a9fe3d9c69911d,
+                changed_at: null, begun_at: '2026-12-27T12:12:38.531Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
                 by: user/admin, reason: '', v: 1}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
@@ -2237,8 +2238,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: c649a16aa26412f7816f3387d0d176986c2fdfe8735a3762fe5f281e7abc51b7,
-                changed_at: null, begun_at: '2026-12-27T11:59:08.842Z', ended_at: '2026-12-27T11:59:08.873Z', removed_at: null, lines: 20, items: 3,
+              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: ad5f9187e65238761e16f7114536dbcd131e6e06e9c611b290a9fe3d9c69911d,
+                changed_at: null, begun_at: '2026-12-27T12:12:38.531Z', ended_at: '2026-12-27T12:12:38.603Z', removed_at: null, lines: 20, items: 3,
                 odd: 1, same_as: null, by: user/admin, reason: '', v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/inbound/{aba}/{file}/bytes:
@@ -2274,7 +2275,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612271159A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
+              example: "101 123000000 1230000002612271212A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
                 \                   1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001  \
                 \     GOLDIE LOCKS            1091000017700001\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -2337,7 +2338,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 111, file: 5, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 114, file: 5, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/status:
     get:
@@ -2357,10 +2358,10 @@ paths:
                 answered_by: n1
                 health: degraded
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:24178', client: 'tcp://127.0.0.1:25803', version: 0.3.0,
-                  started: '2026-12-27T11:59:04.540Z', age_ms: 0, identity: ebb9d3382c0140f8c1dbf0d38a420eaa, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: bfd39be42df4, catalog_version: 7,
-                  catalog: a67d63d88c0e, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:27168', client: 'tcp://127.0.0.1:27489', version: 0.3.0,
+                  started: '2026-12-27T12:12:33.991Z', age_ms: 0, identity: 3d6dfd77d84417391be92e596766b9b7, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 73c633b419c8, catalog_version: 7,
+                  catalog: d5b2e3adb8a8, differs: ''}
                 shards: {total: 2, without_leader: 0}
                 uploads: {files: 0, sent_bytes: 0, size_bytes: 0}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12518}
@@ -2425,7 +2426,7 @@ paths:
                 events:
                 - cursor: 1
                   index: 3
-                  time: '2026-12-27T11:59:06.822Z'
+                  time: '2026-12-27T12:12:36.188Z'
                   kind: level.changed
                   subject: '123000000'
                   text: upgraded to format version 3
@@ -2466,7 +2467,7 @@ paths:
 
                 event: transfer.returned
 
-                data: {"cursor":38,"index":70,"time":"2026-12-27T11:59:08.873Z","kind":"transfer.returned","subject":"T0000001","text":"the credit
+                data: {"cursor":38,"index":71,"time":"2026-12-27T12:12:38.603Z","kind":"transfer.returned","subject":"T0000001","text":"the credit
                 of $1.01 was returned with R03 (No Account/Unable to Locate Account), settled on 2026-12-27; item 1","fields":{"code":"R03","reason":"No
                 Account/Unable to Locate Account","side":"credit","amount":101,"settled":"2026-12-27","item":1,"inbound":1},"status":"returned","transfer_id":"T0000001","trace_number":"123000000000001","routing_number":"123000000"}
 
@@ -2571,7 +2572,7 @@ paths:
 
                 # TYPE shardgate_build_info gauge
 
-                shardgate_build_info{version="0.3.0",build="bfd39be42df4",level="3"} 1
+                shardgate_build_info{version="0.3.0",build="73c633b419c8",level="3"} 1
 
                 '
         default: {$ref: '#/components/responses/Problem'}
@@ -2612,7 +2613,7 @@ paths:
                 v: 1
                 answered_by: n1
                 shards:
-                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 236, applied_index: 236, pending_entries: 3, pending_debit_cents: 0,
+                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 239, applied_index: 239, pending_entries: 3, pending_debit_cents: 0,
                   pending_credit_cents: 12641, held_entries: 2, state: ok, why: '', next_close: null}
                 elsewhere: ['123000013']
                 next: 123000000
@@ -2646,14 +2647,14 @@ paths:
                 routing_number: '123000000'
                 leader: n1
                 term: 2
-                commit_index: 224
+                commit_index: 227
                 replicas:
-                - {node: n1, role: leader, match_index: 224, lag: 0, state: ok, term: 2, last_index: 224, commit_index: 224, applied_index: 224,
+                - {node: n1, role: leader, match_index: 227, lag: 0, state: ok, term: 2, last_index: 227, commit_index: 227, applied_index: 227,
                   lane: 0}
                 next_window: null
                 uploads:
-                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T12:59:16.234Z', sent_bytes: 1900, size_bytes: 1900}
-                applied_index: 224
+                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T13:12:48.020Z', sent_bytes: 1900, size_bytes: 1900}
+                applied_index: 227
                 pending: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 totals:
@@ -2662,7 +2663,7 @@ paths:
                   cancelled: {entries: 5, debit_cents: 0, credit_cents: 591}
                 overdue: []
                 holds:
-                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T11:59:15.657Z', until: '2026-12-27T15:59:15.657Z'}
+                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T12:12:47.742Z', until: '2026-12-27T16:12:47.742Z'}
                 endpoint_class: full
                 endpoint_class_since: null
                 endpoint_class_why: ''
@@ -2670,7 +2671,7 @@ paths:
                 settings_version: 7
                 level: 3
                 retention_days: 2557
-                kept_since: '2026-12-27T11:59:08.625Z'
+                kept_since: '2026-12-27T12:12:38.239Z'
                 removed_files: 0
                 node: n1
                 zone: UTC
@@ -2680,7 +2681,7 @@ paths:
                     paused its upload. See the holds}
                 waiting_count: 1
                 leader_changes:
-                - {term: 2, time: '2026-12-27T11:59:06.815Z', leader: n1, from: null, cause: startup, text: election after the shard or its nodes
+                - {term: 2, time: '2026-12-27T12:12:36.187Z', leader: n1, from: null, cause: startup, text: election after the shard or its nodes
                     started}
         default: {$ref: '#/components/responses/Problem'}
     post:
@@ -2812,7 +2813,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 203, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 206, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/shards/{aba}/release:
     post:
@@ -2843,7 +2844,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 232, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 235, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -3264,7 +3265,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ReplicaRebuild'}
-              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 149}
+              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 78}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations:
     get:
@@ -3281,7 +3282,7 @@ paths:
               example:
                 v: 1
                 operations:
-                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T11:59:43.721Z',
+                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T12:13:20.450Z',
                   ended: null, groups: 2, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: 0 of 2 Raft groups are
                     ready to add the node, by: user/admin, reason: asked for by treasury}
         default: {$ref: '#/components/responses/Problem'}
@@ -3303,7 +3304,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Operation'}
-              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T11:59:37.971Z',
+              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T12:13:15.077Z',
                 ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: waiting for a report from
                   the shard's leader, by: user/admin, reason: asked for by treasury, v: 1}
         default: {$ref: '#/components/responses/Problem'}
@@ -3434,10 +3435,10 @@ paths:
                 answered_by: n1
                 sees_all: true
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:24178', client: 'tcp://127.0.0.1:25803', version: 0.3.0,
-                  started: '2026-12-27T11:59:04.540Z', age_ms: 0, identity: ebb9d3382c0140f8c1dbf0d38a420eaa, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: bfd39be42df4, catalog_version: 7,
-                  catalog: a67d63d88c0e, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:27168', client: 'tcp://127.0.0.1:27489', version: 0.3.0,
+                  started: '2026-12-27T12:12:33.991Z', age_ms: 0, identity: 3d6dfd77d84417391be92e596766b9b7, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 73c633b419c8, catalog_version: 7,
+                  catalog: d5b2e3adb8a8, differs: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node:
     get:
@@ -3457,12 +3458,12 @@ paths:
                 leaders: 1
                 replicas: 1
                 stopped: 0
-                peer: tcp://127.0.0.1:24178
-                client: tcp://127.0.0.1:25803
+                peer: tcp://127.0.0.1:27168
+                client: tcp://127.0.0.1:27489
                 version: 0.3.0
-                started: '2026-12-27T11:59:04.540Z'
+                started: '2026-12-27T12:12:33.991Z'
                 age_ms: 0
-                identity: ebb9d3382c0140f8c1dbf0d38a420eaa
+                identity: 3d6dfd77d84417391be92e596766b9b7
                 drained: false
                 id: 1
                 zone: ''
@@ -3472,19 +3473,19 @@ paths:
                 behind_ms: null
                 level_min: 1
                 level_max: 3
-                build: bfd39be42df4
+                build: 73c633b419c8
                 catalog_version: 7
-                catalog: a67d63d88c0e
+                catalog: d5b2e3adb8a8
                 differs: ''
                 v: 1
                 cluster: test
                 lanes: 1
                 own_lanes: []
                 pace:
-                - {lane: 0, what: loop turn, since: start, count: 4744, p50_us: 57, p99_us: 63487, max_us: 134190, cpu_p99_us: 29695, cpu_max_us: 34266}
+                - {lane: 0, what: loop turn, since: start, count: 4824, p50_us: 55, p99_us: 77823, max_us: 119101, cpu_p99_us: 27647, cpu_max_us: 34850}
                 journals:
-                - {lane: 0, records: 422, bytes: 1667072, flushes: 407, waiting: 0, size_bytes: 4194304}
-                clock_ahead_ms: 9
+                - {lane: 0, records: 425, bytes: 1671168, flushes: 408, waiting: 0, size_bytes: 4194304}
+                clock_ahead_ms: 0
                 disks:
                 - {lane: 0, free_bytes: 68719108096}
         default: {$ref: '#/components/responses/Problem'}
@@ -3504,7 +3505,7 @@ paths:
                 v: 1
                 cluster: test
                 node: n1
-                lines: ['2026-12-27T11:59:04.556Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
+                lines: ['2026-12-27T12:12:34.013Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
         default: {$ref: '#/components/responses/Problem'}
   /v1/nodes/{node}:
     post:
@@ -3585,7 +3586,7 @@ paths:
                 v: 1
                 applied: false
                 version: 38
-                changes: ['~ node n4, at uv://127.0.0.1:23918, for clients at tcp://127.0.0.1:31451']
+                changes: ['~ node n4, at uv://127.0.0.1:28688, for clients at tcp://127.0.0.1:28355']
                 warnings: []
                 shards: []
                 operation: op-38
@@ -3627,11 +3628,11 @@ paths:
               example:
                 v: 1
                 applied: false
-                version: 40
-                changes: ['~ node n4, at uv://127.0.0.1:23918, for clients at tcp://127.0.0.1:31451']
+                version: 41
+                changes: ['~ node n4, at uv://127.0.0.1:28688, for clients at tcp://127.0.0.1:28355']
                 warnings: []
                 shards: []
-                operation: op-40
+                operation: op-41
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -3786,7 +3787,7 @@ paths:
                 finalized_by_itself: null
                 waits_for: ''
                 nodes:
-                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T11:59:04.540Z', files_missing: 0, shards: ''}
+                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T12:12:33.991Z', files_missing: 0, shards: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/upgrade/finalize:
     post:
@@ -3927,7 +3928,7 @@ paths:
               example:
                 v: 1
                 versions:
-                - {version: 8, time: '2026-12-27T11:59:30.166Z', by: user/admin, objects: 1, changed: calendar weekdays}
+                - {version: 8, time: '2026-12-27T12:13:03.528Z', by: user/admin, objects: 1, changed: calendar weekdays}
         default: {$ref: '#/components/responses/Problem'}
   /v1/config/versions/{version}:
     get:
@@ -4055,8 +4056,8 @@ paths:
                 answered_by: n1
                 endpoints:
                 - {name: bank-123000000, kind: directory, shards: 1, drop_dir: bank/123000000/inbox, staging_dir: bank/123000000/staging, node: n1,
-                  class: full, class_since: '2026-12-27T11:59:06.847Z', why: '', reachable: true, reachable_since: '2026-12-27T11:59:06.838Z',
-                  probed_at: '2026-12-27T11:59:16.963Z', free_bytes: 78942531584, key: null, key_until: null, requests: 286, p50_us: 14847, p99_us: 51199,
+                  class: full, class_since: '2026-12-27T12:12:36.221Z', why: '', reachable: true, reachable_since: '2026-12-27T12:12:36.208Z',
+                  probed_at: '2026-12-27T12:12:47.711Z', free_bytes: 78807224320, key: null, key_until: null, requests: 266, p50_us: 21503, p99_us: 86015,
                   trial: null, last_failure_at: null, last_failure: ''}
                 next: 2
                 more: false
@@ -4087,12 +4088,12 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T11:59:06.847Z', why: '', reachable: false, reachable_since: '2026-12-27T11:59:28.115Z',
-                  probed_at: '2026-12-27T11:59:28.069Z', free_bytes: 78858579968, key: null, key_until: null, requests: 296, p50_us: 14335, p99_us: 51199,
-                  trial: null, last_failure_at: '2026-12-27T11:59:28.115Z', last_failure: a directory endpoint has no host keys. Only SFTP endpoints
+                - {node: n1, class: full, class_since: '2026-12-27T12:12:36.221Z', why: '', reachable: true, reachable_since: '2026-12-27T12:13:00.972Z',
+                  probed_at: '2026-12-27T12:13:00.718Z', free_bytes: 78806224896, key: null, key_until: null, requests: 290, p50_us: 19455, p99_us: 86015,
+                  trial: null, last_failure_at: '2026-12-27T12:13:00.953Z', last_failure: a directory endpoint has no host keys. Only SFTP endpoints
                     have them}
                 failures:
-                - {node: n1, time: '2026-12-27T11:59:28.115Z', request: keys, text: a directory endpoint has no host keys. Only SFTP endpoints
+                - {node: n1, time: '2026-12-27T12:13:00.953Z', request: keys, text: a directory endpoint has no host keys. Only SFTP endpoints
                     have them}
         default: {$ref: '#/components/responses/Problem'}
   /v1/endpoints/{endpoint}/probe:
@@ -4129,8 +4130,8 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T11:59:06.847Z', why: '', reachable: true, reachable_since: '2026-12-27T11:59:06.838Z',
-                  probed_at: '2026-12-27T11:59:28.069Z', free_bytes: 78858579968, key: null, key_until: null, requests: 295, p50_us: 14335, p99_us: 51199,
+                - {node: n1, class: full, class_since: '2026-12-27T12:12:36.221Z', why: '', reachable: true, reachable_since: '2026-12-27T12:12:36.208Z',
+                  probed_at: '2026-12-27T12:13:00.718Z', free_bytes: 78806224896, key: null, key_until: null, requests: 284, p50_us: 20479, p99_us: 86015,
                   trial: null, last_failure_at: null, last_failure: ''}
                 failures: []
         default: {$ref: '#/components/responses/Problem'}
@@ -4199,9 +4200,9 @@ paths:
                   cursor: 115
                   behind: 0
                   taken: 111
-                  taken_at: '2026-12-27T11:59:17.845Z'
+                  taken_at: '2026-12-27T12:12:48.532Z'
                   failing_since: null
-                  url: http://127.0.0.1:41869/events
+                  url: http://127.0.0.1:37307/events
                   kinds: []
                   form: events
                   why: ''
@@ -4244,7 +4245,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 238, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 241, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/users:
     get:
@@ -4291,7 +4292,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: a58a6198911d, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: f3a64a716d25, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postUsersName
@@ -4459,7 +4460,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: cef6026d85c5, owner: service/payroll, expires: '2027-03-27', expired: false}
+                - {id: 9bc067410960, owner: service/payroll, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postServicesName
@@ -4597,7 +4598,7 @@ paths:
               example:
                 v: 1
                 tokens:
-                - {id: a58a6198911d, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: f3a64a716d25, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
   /v1/tokens/{token}:
     delete:
@@ -4621,7 +4622,7 @@ paths:
                 v: 1
                 applied: true
                 version: 15
-                changes: ['- token a58a6198911d']
+                changes: ['- token f3a64a716d25']
                 warnings: []
                 shards: []
         '202':
@@ -4645,12 +4646,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 324def4a
+                - id: cf0a18d4
                   verb: users add
-                  state: approved
+                  state: rejected
                   by: user/admin
-                  made: '2026-12-27T11:59:36.500Z'
-                  expires: '2026-12-28T11:59:36.500Z'
+                  made: '2026-12-27T12:13:11.399Z'
+                  expires: '2026-12-28T12:13:11.399Z'
                   decided_by: user/bob
                   role: admin
                   changes: [+ user user/carol]
@@ -4676,12 +4677,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 123000000-250
+                - id: 123000000-253
                   verb: transfers release
                   state: rejected
                   by: user/admin
-                  made: '2026-12-27T11:59:35.471Z'
-                  expires: '2026-12-28T11:59:35.471Z'
+                  made: '2026-12-27T12:13:11.165Z'
+                  expires: '2026-12-28T12:13:11.165Z'
                   decided_by: user/bob
                   role: release
                   changes: ['payment T0000024: asked for by treasury']
@@ -4705,12 +4706,12 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Proposal'}
               example:
-                id: 123000000-250
+                id: 123000000-253
                 verb: transfers release
                 state: open
                 by: user/admin
-                made: '2026-12-27T11:59:35.471Z'
-                expires: '2026-12-28T11:59:35.471Z'
+                made: '2026-12-27T12:13:11.165Z'
+                expires: '2026-12-28T12:13:11.165Z'
                 decided_by: ''
                 role: release
                 changes: ['payment T0000024: asked for by treasury']
@@ -4742,7 +4743,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 257, file: 0, window: '', text: '', verb: transfers release}
+              example: {v: 1, outcome: done, index: 260, file: 0, window: '', text: '', verb: transfers release}
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}/reject:
     post:
@@ -4770,7 +4771,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 253, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 256, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/audit:
     get:
@@ -4818,7 +4819,7 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 192, time: '2026-12-27T11:59:22.213Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
+                - {number: 192, time: '2026-12-27T12:12:53.735Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
                   routing_number: '123000000', subject: id=T0000023, reason: '', arguments: c7311b04679c3b1550e4cc493265bc1aae0a3bbcbfe0dd4fd93babe2a7c58ea0,
                   outcome: done, text: ''}
                 next: 1
@@ -4855,9 +4856,9 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 1, time: '2026-12-27T11:59:04.987Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
-                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: 05e933b76ede1863, sequence: 1,
-                  act: 0, chain: b2cd975d2573ba4f1ba17c7b36c30cf01d8e5cecda1972fd16c9e4404f5987fb, record: 08011085d2cfb9ebcdb78c63180122026e31289bbef9baab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
+                - {number: 1, time: '2026-12-27T12:12:34.390Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
+                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: 7d53a9857ee67d4d, sequence: 1,
+                  act: 0, chain: 6ded076feac710e3c62e9331edae2aa2e3fb4fc79a3e1aaef7e894ed025d879b, record: 080110fda6a5ade8cff9be4d180122026e3128d6f1aabbab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
                 next: 193
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -4877,7 +4878,7 @@ paths:
                 v: 1
                 answered_by: n1
                 keys:
-                - {key: 1, state: retired, created: '2026-12-27T11:59:05.379Z', retired: '2026-12-27T11:59:33.222Z'}
+                - {key: 1, state: retired, created: '2026-12-27T12:12:34.731Z', retired: '2026-12-27T12:13:07.971Z'}
                 nodes:
                 - {node: n1, has: the key in use, done: true, left: 0}
         default: {$ref: '#/components/responses/Problem'}
@@ -4974,7 +4975,7 @@ paths:
               example:
                 v: 1
                 checked:
-                - {routing_number: '123000000', what: entries of the log, count: 236, ok: true, text: ''}
+                - {routing_number: '123000000', what: entries of the log, count: 239, ok: true, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/hash/{aba}:
     get:
@@ -4994,7 +4995,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Hash'}
-              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 236, applied_term: 2, digest: 999091289564bc0fa31c5e1555eae207d231852a5a81e679b9dbc5ad905f9113}
+              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 239, applied_term: 2, digest: f251a12519bf4763501a59fe0158bd86d55b2aa227a6ed349e7f97487afbd6a1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/log/{aba}:
     get:
@@ -5032,10 +5033,10 @@ paths:
               example:
                 v: 1
                 first: 1
-                last: 236
+                last: 239
                 entries:
                 - {index: 1, term: 1, type: change, bytes: 48}
-                next: 237
+                next: 240
                 more: false
         default: {$ref: '#/components/responses/Problem'}
   /v1:
@@ -5091,8 +5092,8 @@ webhooks:
               routing_number: '123000000'
               events:
               - cursor: 38
-                index: 70
-                time: '2026-12-27T11:59:08.873Z'
+                index: 71
+                time: '2026-12-27T12:12:38.603Z'
                 kind: transfer.returned
                 subject: T0000001
                 text: the credit of $1.01 was returned with R03 (No Account/Unable to Locate Account), settled on 2026-12-27; item 1
@@ -5136,7 +5137,7 @@ webhooks:
               type: screening
               routing_number: '123000013'
               transfers:
-              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T11:59:07.810Z',
+              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T12:12:37.244Z',
                 originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '7000012',
                 amount: 112, name: Goldie Locks, individual_id: T0000012, held_index: 8, held_why: the screening service has not answered yet}
       responses:
@@ -5203,7 +5204,7 @@ webhooks:
                     batchControl: {id: '', serviceClassCode: 200, entryAddendaCount: 2, entryHash: 12300000, totalDebit: 0, totalCredit: 101,
                       companyIdentification: '1234567890', ODFIIdentification: 09100001, batchNumber: 1}
                   IATBatches: null
-                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '1159',
+                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '1212',
                     fileIDModifier: A, immediateDestinationName: FABLE BANK, immediateOriginName: ACME ANVILS, referenceCode: ''}
                   fileControl: {id: '', batchCount: 4, blockCount: 2, entryAddendaCount: 8, entryHash: 49200000, totalDebit: 0, totalCredit: 102}
                 returns:
@@ -6395,8 +6396,9 @@ components:
       required: [v, debit_cents, credit_cents, entries, id, name, window, state, batches, sha256, attempts, built_by, uploaded_at, upload_by,
         overdue, confirmation, confirm_by, modifier, creation_date, creation_time, size_bytes, encrypted_bytes, encrypted_sha256, addenda, lines,
         entry_hash, offsets, trace_start, settings_version, sealed_at, sealed_index, events_from, attempt, claimed_by, term, cancel_wanted, resolve,
-        abandoned_at, verified, pushing_since, sent_again, reason, evidence, totals_file, totals_of, waits_for, confirm_with, confirmed_at, confirmed_why,
-        answered_at, answer_reason, answer_inbound, returned, reconciled, requeued, requeued_from, requeued_into, batch_totals, waits, sent_bytes]
+        abandoned_at, verified, pushing_since, sent_again, reason, evidence, evidence_text, totals_file, totals_of, waits_for, confirm_with, confirmed_at,
+        confirmed_why, answered_at, answer_reason, answer_inbound, returned, reconciled, requeued, requeued_from, requeued_into, batch_totals,
+        waits, sent_bytes]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
         debit_cents: {type: integer, format: int64, description: 'The sum of the debits, in cents.'}
@@ -6481,6 +6483,9 @@ components:
         evidence:
           type: [string, 'null']
           description: How Shardgate knows that the bank has it.
+        evidence_text:
+          type: [string, 'null']
+          description: The same in plain words.
         totals_file:
           type: [integer, 'null']
           format: int64
