@@ -234,7 +234,8 @@ def openapi_yaml(api: Json, types: Json) -> str:
 def routes_markdown(api: Json) -> str:
     lines = ["# HTTP routes", "",
              "[openapi.yaml](../openapi.yaml) has the types, the schema of each answer, and examples.",
-             "[HTTP API](../submitting.md#http-api) explains authentication,", "paging and errors. Arguments in **bold** are required. They go into the query, except that a POST "
+             "[HTTP API](../submitting.md#http-api) explains authentication,",
+             "paging and errors. Arguments in **bold** are required. They go into the query, except that a POST "
              "takes them as a JSON object", "unless its body is a payment or a file."]
     groups: dict[str, list[Json]] = {}
     for route in api["routes"]:

@@ -107,6 +107,15 @@ static uint64_t id_for(const struct catalog_model *m, struct span name, bool *is
     return id + 1 < NODE_ID_JOINS ? id + 1 : 0;
 }
 
+static size_t count_standbys(const struct catalog_model *m)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < m->nodes_count; i++) {
+        count += m->nodes[i].is_standby;
+    }
+    return count;
+}
+
 enum sg_err mover_plan_join(struct mover *p, const struct catalog_wish *w, struct operation_settings *o,
                             struct span *name)
 {
@@ -143,10 +152,7 @@ enum sg_err mover_plan_join(struct mover *p, const struct catalog_wish *w, struc
                             "nodes remove NODE'",
                             m->nodes_count);
     }
-    size_t standbys = 0;
-    for (size_t i = 0; i < m->nodes_count; i++) {
-        standbys += m->nodes[i].is_standby;
-    }
+    size_t standbys = count_standbys(m);
     if (w->is_standby && standbys >= STANDBYS_MAX) {
         return mover_refuse(p, SG_REFUSED,
                             "the cluster has %zu standby nodes, which is the limit. Remove one first with "

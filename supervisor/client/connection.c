@@ -276,7 +276,7 @@ static void on_down(struct stream *s, const char *why)
                    !stream_is_foreign(s) ? ""
                    : c->tls != NULL      ? ". Connect without certificates, or add tls to the node file"
                                          : ". Connect with a certificate: use '--cluster NAME' with the "
-                                      "configuration from 'shardgate init'");
+                                           "configuration from 'shardgate init'");
     c->is_foreign = stream_is_foreign(s);
     was_up = was_up || c->is_foreign; /* Nobody need wait for it. */
     unlock(c);

@@ -13,6 +13,7 @@ from harness import A, B, Cluster, Failure, check, main, program, same, settings
 MIB = 1 << 20
 MILLION = 1_000_000
 Done = collections.namedtuple("Done", "status out err peak_mib")
+NOT_SENT = "not sent, because the shard did not respond to an earlier part of the submission"
 
 
 def capped(*args, cpu_s=5, status=1, stdin=subprocess.DEVNULL, c=None, env=None):
@@ -109,7 +110,7 @@ def test_later_parts_are_not_sent_to_a_shard_that_did_not_answer():
         path = saved(c.dir, "many.jsonl", payment_lines(45000))
         done = c.cli("transfers", "submit", path, "-o", "jsonl", "--timeout", "2s")
         reasons = [json.loads(line)["reason"] for line in done.stdout.splitlines()]
-        same(set(reasons[5000:]), {"not sent, because the shard did not respond to an earlier part of the submission"}, "reasons after the first request")
+        same(set(reasons[5000:]), {NOT_SENT}, "reasons after the first request")
         same(len(reasons), 45000, "results")
 
 
@@ -125,7 +126,7 @@ def test_a_file_stops_at_a_part_that_is_not_answered():
             for node in c.others(leader):
                 node.kill()
             reasons = [json.loads(line).get("reason") for line in process.stdout]
-        same((len(reasons), reasons[-1]), (100000, "not sent, because the shard did not respond to an earlier part of the submission"), "results")
+        same((len(reasons), reasons[-1]), (100000, NOT_SENT), "results")
 
 
 def test_a_reader_that_stops_does_not_stop_the_submission():

@@ -1,4 +1,4 @@
-/* The invariants (architecture.md) that every event must keep.
+/* The invariants (docs/design/architecture.md) that every event must keep.
  *
  * After each event of a host only what changed is looked at: a few numbers of
  * each group are compared with those of the last time. */

@@ -17,7 +17,7 @@ void node_keys_load(struct node *n)
     if (foreign != 0) {
         LOG(KEY_NOT_OPENED, &scope,
             "key=%" PRIu32 " why=\"this node's key-encryption key cannot decrypt it\" remedy=\"give this "
-                           "node the same key as the others (key_file or key_command) and restart it\"",
+            "node the same key as the others (key_file or key_command) and restart it\"",
             foreign);
     }
     node_keys_judge(n);
