@@ -547,7 +547,7 @@ paths:
     post:
       operationId: postHeldAbaRelease
       tags: [cluster]
-      summary: Release all held payments that pass the filters, except those that wait for screening
+      summary: Release all held payments that pass the filters, including duplicates, but none that wait for screening
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -6333,6 +6333,7 @@ components:
         window: {type: string, description: The day and name of its window.}
         state: {$ref: '#/components/schemas/FileState', description: The state of a file. `hold` needs an operator's decision; `stays` belongs
             to a stream that is never uploaded.}
+        taken_at: {type: string, format: date-time, description: When it was fenced for delivery by hand.}
         stream: {type: string, description: Its stream.}
         batches: {type: integer, format: int64, description: The number of its batches.}
         sha256: {type: string, description: 'The SHA-256 of its bytes, in hex.'}
@@ -6409,6 +6410,7 @@ components:
         window: {type: string, description: The day and name of its window.}
         state: {$ref: '#/components/schemas/FileState', description: The state of a file. `hold` needs an operator's decision; `stays` belongs
             to a stream that is never uploaded.}
+        taken_at: {type: string, format: date-time, description: When it was fenced for delivery by hand.}
         stream: {type: string, description: Its stream.}
         batches: {type: integer, format: int64, description: The number of its batches.}
         sha256: {type: string, description: 'The SHA-256 of its bytes, in hex.'}
@@ -6476,7 +6478,6 @@ components:
           type: [string, 'null']
           format: date-time
           description: When a direct upload began.
-        taken_at: {type: string, format: date-time, description: When it was fenced for delivery by hand.}
         withdrawn: {type: boolean, description: It has a payment that is no longer allowed. Its other payments go into a new file.}
         sent_again: {type: string, description: 'The reason given for sending it again, or empty.'}
         reason: {type: string, description: 'Why it is on hold or abandoned, or empty.'}
@@ -6681,6 +6682,7 @@ components:
         window: {type: string, description: The day and name of its window.}
         state: {$ref: '#/components/schemas/FileState', description: The state of a file. `hold` needs an operator's decision; `stays` belongs
             to a stream that is never uploaded.}
+        taken_at: {type: string, format: date-time, description: When it was fenced for delivery by hand.}
         stream: {type: string, description: Its stream.}
         batches: {type: integer, format: int64, description: The number of its batches.}
         sha256: {type: string, description: 'The SHA-256 of its bytes, in hex.'}

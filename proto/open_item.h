@@ -16,7 +16,7 @@
       "files show # --shard @")                                                                         \
     X(NEVER_UPLOADED, "never_uploaded", "in file #, whose stream was changed to upload: never",         \
       "files take # --shard @ --out FILE --reason TEXT")                                                \
-    X(TAKEN, "taken", "in file #, taken for manual delivery",                                           \
+    X(TAKEN, "taken", "in file #, taken for delivery by hand and not yet recorded as delivered",        \
       "files resolve # --shard @ --as uploaded --reason TEXT")                                          \
     X(NOT_WITHDRAWN, "not_withdrawn", "in file # no longer allowed, and too late to withdraw",          \
       "files show # --shard @ --members")                                                               \

@@ -336,6 +336,7 @@ FileRow:
     name: text Its name at the bank.
     window: text The day and name of its window.
     state: FileState
+    taken_at?: time When it was fenced for delivery by hand.
     stream?: text Its stream.
     batches: int The number of its batches.
     sha256: text The SHA-256 of its bytes, in hex.
@@ -395,7 +396,6 @@ FileDetails:
     abandoned_at: time? When it was abandoned.
     verified: bool Whether the outcome is verified and the staging files are removed.
     pushing_since: time? When a direct upload began.
-    taken_at?: time When it was fenced for delivery by hand.
     withdrawn?: bool It has a payment that is no longer allowed. Its other payments go into a new file.
     sent_again: text The reason given for sending it again, or empty.
     reason: text Why it is on hold or abandoned, or empty.

@@ -128,6 +128,8 @@ def test_delivery_by_hand():
         path = os.path.join(c.dir, "taken.ach")
         check("$1,250.00" in c.cli("files", "take", A, 1, "--out", path, "--reason", "down").stdout, "take prints the dollars")
         same(open_items(c), {"taken-1": (1, 125000)}, "a taken file")
+        check("will not be uploaded" in c.cli("shards", "show", A).stdout and "TAKEN" in c.cli("files", "list", A).stdout,
+              "inspection shows that it is taken")
         c.run("files", "cancel", A, 1, status=4)
         c.run("shards", "release", A)
         d.send(transfers(A, 1))

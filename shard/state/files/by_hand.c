@@ -23,6 +23,8 @@ static enum sg_err give_back(struct apply *a, struct file_row *f, struct span re
         f->resolve = FILE_RESOLVE_RESEND; /* Its copy is being withdrawn. A new attempt follows. */
     } else if (f->taken_ms == 0) {
         return apply_same(a, "the file was not taken for delivery by hand");
+    } else if (f->state == FILE_UPLOADED) {
+        return refuse(a, "give back", f, "it is already recorded as delivered");
     } else if (f->state != FILE_SEALED || answer_tells(f)) {
         return refuse(a, "give back", f,
                       "the bank has it. Record that with 'shardgate files resolve --as uploaded'");
@@ -100,9 +102,8 @@ static enum sg_err revive(struct apply *a, struct file_row *f)
     be64_put(indexes + 8, a->index);
     counters_revive(&a->counters, &f->seal.totals);
     a->counters.paid_elsewhere = money_minus(a->counters.paid_elsewhere, f->paid_elsewhere);
-    const char *why =
-        "this file was canceled, and its payments now count as sent. Cancel or reverse any that were "
-        "submitted again under new IDs";
+    const char *why = "this file had been canceled, but is now recorded as delivered, so its payments count "
+                      "as sent. Cancel or reverse any that were submitted again under new IDs";
     if (f->paid_elsewhere.count > 0) {
         why = arena_printf(a->arena,
                            "%s. Payments that were recorded as paid elsewhere (%" PRIu64

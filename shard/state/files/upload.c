@@ -277,14 +277,17 @@ static enum sg_err apply_verified(struct apply *a, struct file_row *f)
 
 static enum sg_err apply_file_cancel(struct apply *a, struct file_row *f)
 {
+    char aba[ABA_TEXT_SIZE];
     a->result.file = f->seal.file;
     a->result.money = file_money(f);
     if (f->taken_ms != 0 && f->state == FILE_SEALED) {
         return apply_refuse(
             a, SG_CONFLICT,
             "cannot cancel file " SPAN_FMT ": it was taken for delivery by hand. If it was not delivered, "
-            "pause it with 'shardgate files hold', give it back with 'files take --undo', and cancel it then",
-            SPAN_ARG(f->seal.name));
+            "run 'shardgate files hold %" PRIu64
+            " --shard %s --reason TEXT', give it back with 'files take --undo' "
+            "and the same arguments, and then cancel it",
+            SPAN_ARG(f->seal.name), f->seal.file, aba_text((struct aba){(uint32_t)a->rows->group}, aba));
     }
     if (f->is_withdrawn && f->state == FILE_ABANDONED) {
         return apply_refuse(a, SG_CONFLICT, "cannot cancel file " SPAN_FMT ": " FILE_WITHDRAWN,

@@ -65,6 +65,9 @@ json_t *view_file_row(struct view *v, const struct file_row *f)
     view_add(o, "name", view_text(f->seal.name));
     view_add(o, "window", view_window_name(&f->seal.window));
     view_add(o, "state", json_string(file_state_text(f)));
+    if (f->taken_ms != 0) {
+        view_add(o, "taken_at", view_time(f->taken_ms));
+    }
     if (f->seal.stream.n > 0) {
         view_add(o, "stream", view_text(f->seal.stream));
     }
@@ -136,9 +139,6 @@ static json_t *file_details(struct view *v, const struct file_row *f)
     view_add(o, "abandoned_at", view_time(f->abandoned_ms));
     view_add(o, "verified", json_boolean(f->verified));
     view_add(o, "pushing_since", view_time(f->pushing_ms));
-    if (f->taken_ms != 0) {
-        view_add(o, "taken_at", view_time(f->taken_ms));
-    }
     if (f->is_withdrawn || f->is_stopped) {
         view_add(o, "withdrawn", json_true());
     }

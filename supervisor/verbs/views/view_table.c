@@ -93,6 +93,9 @@ static json_t *file_waits(const struct view *v, const struct shard_status *live,
     bool is_due = state != NULL && (span_is(span_str(state), file_state_name(FILE_SEALED)) ||
                                     span_is(span_str(state), file_state_name(FILE_CLAIMED)) ||
                                     span_is(span_str(state), file_state_name(FILE_STAGED)));
+    if (is_due && json_object_get(file, "taken_at") != NULL) {
+        return json_string("it was taken for delivery by hand, and will not be uploaded");
+    }
     return is_due ? view_upload_obstacle(v, live, id, stream != NULL ? span_str(stream) : SPAN_NONE)
                   : view_waits(v, live);
 }

@@ -151,7 +151,12 @@ static enum sg_err say_why(const struct view *v, const struct shard_status *live
         return err;
     }
     (void)aba_text(v->routing_number, aba);
-    if (file_is_held_with_window(f)) {
+    if (f->taken_ms != 0 && f->state == FILE_SEALED) {
+        bytes_printf(out,
+                     "taken for delivery by hand, and will not be uploaded. Once the bank has it, run "
+                     "'shardgate files resolve %" PRIu64 " --shard %s --as uploaded --reason TEXT'",
+                     f->seal.file, aba);
+    } else if (file_is_held_with_window(f)) {
         bytes_printf(out, "%s. To send it, run 'shardgate windows release %s --window %s'",
                      reason_shown(f->reason, a), aba, f->seal.window.name);
     } else if (f->state == FILE_HOLD) {

@@ -297,12 +297,13 @@ static const struct {
     {REQUEST_FILES_CANCEL,
      "{\"outcome\":\"done\",\"index\":9,\"file\":1,\"text\":\"\"}",
      {"files", "cancel", "1", "--shard", "231380104", NULL},
-     "File 1 is being canceled. A staged copy is withdrawn first. Follow it with 'shardgate files show 1 "
+     "File 1 is being canceled. If a copy is in the staging directory, it is removed first. Follow it with "
+     "'shardgate files show 1 "
      "--shard 231380104'.\n"},
     {REQUEST_FILES_RESOLVE,
      "{\"outcome\":\"done\",\"index\":9,\"file\":1,\"text\":\"\"}",
      {"files", "resolve", "1", "--shard", "231380104", "--as", "uploaded", "--reason", "seen", NULL},
-     "File 1 is resolved as uploaded. A staged copy is withdrawn first. Follow it with 'shardgate files show "
+     "File 1 is resolved as uploaded. Follow it with 'shardgate files show "
      "1 --shard 231380104'.\n"},
     {REQUEST_LEADER_TRANSFER,
      "{\"leader\":\"n2\",\"term\":3,\"outcome\":\"TRANSFERRED\",\"took_ms\":2}",
