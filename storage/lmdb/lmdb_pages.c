@@ -1,13 +1,3 @@
-/* What LMDB 0.9 writes, on machines of 64 bits with their own order of bytes:
- *
- *   page     number(8) pad(2) flags(2) lower(2) upper(2), offsets of nodes (2 each) up to
- *            lower, free room up to upper, nodes; or, with a large value, number(8) pad(2)
- *            flags(2) pages(4) and the value
- *   node     low(2) high(2) flags(2) key_size(2) key value. low and high: size of the value;
- *            in a branch they are, with flags, the number of the page below
- *   pages    0 and 1 are written in turn, by each commit one: magic(4) version(4) address(8)
- *            map(8) free pages(48) tables(48) last page(8) transaction(8)
- *   tree     pad(4) flags(2) depth(2) pages(8 + 8 + 8) records(8) root(8) */
 #define _GNU_SOURCE /* SEEK_DATA */
 #include "storage/lmdb/lmdb_pages.h"
 
@@ -23,21 +13,17 @@
 
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
+#include "storage/lmdb/lmdb_layout.h"
 
 #define MAGIC 0xBEEFC0DEu
 #define VERSION 1u
-#define HEAD_SIZE 16u
-#define NODE_SIZE 8u
-#define TREE_SIZE 48u
-#define ENDS 2u         /* Pages 0 and 1. */
-#define CURSOR_STACK 32 /* LMDB follows a tree no deeper. */
-#define NO_PAGE UINT64_MAX
+#define PAGE_SIZE_MIN 512u
+#define PAGE_SIZE_MAX 32768u /* LMDB uses no larger page, whatever the system's size is. */
+#define PAGES_PROBED 8
 /* Pages that one transaction frees again were perhaps never written; they are 131071 at most. */
 #define LONG_HOLE_BYTES (1ll << 30)
 
-enum { BRANCH = 0x01, LEAF = 0x02, LARGE = 0x04, END = 0x08 };      /* Flags of a page, */
-enum { VALUE_IS_LARGE = 0x01, VALUE_IS_TREE = 0x02 };               /* of a node, */
-enum { KEYS_ARE_NUMBERS = 0x08 };                                   /* and of a tree. */
+enum { KEYS_ARE_NUMBERS = 0x08 };                                   /* A flag of a tree. */
 enum { AT_FREE = HEAD_SIZE + 24, AT_TABLES = AT_FREE + TREE_SIZE }; /* In pages 0 and 1. */
 enum { AT_LAST = AT_TABLES + TREE_SIZE, AT_TRANSACTION = AT_LAST + 8 };
 
@@ -47,27 +33,6 @@ const char *const lmdb_table_names[KV_TABLES] = {
     [KV_LOG] = "log.1",
     [KV_STATE] = "state.1",
 };
-
-static uint16_t u16(const uint8_t *p)
-{
-    uint16_t v;
-    memcpy(&v, p, sizeof v);
-    return v;
-}
-
-static uint32_t u32(const uint8_t *p)
-{
-    uint32_t v;
-    memcpy(&v, p, sizeof v);
-    return v;
-}
-
-static uint64_t u64(const uint8_t *p)
-{
-    uint64_t v;
-    memcpy(&v, p, sizeof v);
-    return v;
-}
 
 /* Where the last byte lies that LMDB wrote in good order. A damaged number of a page makes it, or whoever fills a file
  * that seems too short, reach far behind that, and nobody could read so many zeros. What was written there is lost like
@@ -89,6 +54,26 @@ static off_t written_end(int fd, off_t size)
     return end == 0 || (end < size && errno != ENXIO) ? size : end;
 }
 
+/* A store keeps the page size that it was created with, and page 0 records it. If that field is damaged, the size is the
+ * one at which some page starts with its own number. */
+static size_t page_size_of(int fd)
+{
+    uint8_t field[8];
+    size_t size = pread(fd, field, sizeof field, AT_FREE) == sizeof field ? u32(field) : 0;
+    if (size >= PAGE_SIZE_MIN && size <= PAGE_SIZE_MAX && (size & (size - 1)) == 0) {
+        return size;
+    }
+    for (uint64_t page = 1; page < PAGES_PROBED; page++) {
+        for (size = PAGE_SIZE_MAX; size >= PAGE_SIZE_MIN; size /= 2) {
+            if (pread(fd, field, sizeof field, (off_t)(page * size)) == sizeof field && u64(field) == page) {
+                return size;
+            }
+        }
+    }
+    size = (size_t)sysconf(_SC_PAGESIZE);
+    return size < PAGE_SIZE_MAX ? size : PAGE_SIZE_MAX;
+}
+
 enum sg_err lmdb_pages_open(const char *dir, struct lmdb_pages *out, char *why, size_t why_size)
 {
     char path[PATH_MAX];
@@ -103,8 +88,7 @@ enum sg_err lmdb_pages_open(const char *dir, struct lmdb_pages *out, char *why, 
         }
         return code == ENOENT ? SG_NOTFOUND : SG_IO;
     }
-    *out = (struct lmdb_pages){.n = (size_t)written_end(fd, st.st_size),
-                               .page_size = (size_t)sysconf(_SC_PAGESIZE)};
+    *out = (struct lmdb_pages){.n = (size_t)written_end(fd, st.st_size), .page_size = page_size_of(fd)};
     if (out->n < ENDS * out->page_size) {
         (void)close(fd);
         (void)snprintf(why, why_size, "%s: the file is empty or truncated", path);
@@ -176,6 +160,7 @@ struct walk {
     const char *what;
     uint64_t page; /* That what is about. */
     bool is_lost;  /* No record on it can be read. */
+    bool whole_tables[KV_TABLES];
 };
 
 static bool wrong(struct walk *w, const char *what, uint64_t page)
@@ -229,46 +214,13 @@ static bool is_within(const struct walk *w, struct span key, struct bounds b)
            (b.high.p == NULL || compare(w, key, b.high) < 0);
 }
 
-static const uint8_t *node_at(const uint8_t *page, size_t i)
-{
-    return page + u16(page + HEAD_SIZE + 2 * i);
-}
-
-static struct span key_of(const uint8_t *node)
-{
-    return span_of(node + NODE_SIZE, u16(node + 6));
-}
-
-static size_t size_of(const uint8_t *node)
-{
-    return (size_t)u16(node) | (size_t)u16(node + 2) << 16;
-}
-
 /* Are header and nodes within the page, and do the nodes fill what is not free? */
 static bool page_fits(struct walk *w, uint64_t page, uint16_t flags)
 {
     const uint8_t *p = w->f->p + page * w->f->page_size;
-    size_t lower = u16(p + 12);
-    size_t upper = u16(p + 14);
-    if (u64(p) != page || u16(p + 10) != flags || lower <= HEAD_SIZE || lower % 2 != 0 || lower > upper ||
-        upper > w->f->page_size) {
-        return wrong(w, "its header is invalid", page);
-    }
-    size_t filled = 0;
-    for (size_t i = 0; i < (lower - HEAD_SIZE) / 2; i++) {
-        size_t at = u16(p + HEAD_SIZE + 2 * i);
-        size_t room = w->f->page_size - at;
-        if (at < upper || at + NODE_SIZE > w->f->page_size) {
-            return wrong(w, "it contains an invalid pointer", page);
-        }
-        const uint8_t *node = p + at;
-        size_t value = flags == BRANCH ? 0 : (u16(node + 4) & VALUE_IS_LARGE) != 0 ? 8 : size_of(node);
-        if (NODE_SIZE + key_of(node).n + value > room) {
-            return wrong(w, "a record extends past its end", page);
-        }
-        filled += (NODE_SIZE + key_of(node).n + value + 1) & ~(size_t)1;
-    }
-    return filled == w->f->page_size - upper || wrong(w, "its record sizes do not add up", page);
+    const char *fault = header_fault(p, w->f->page_size, page, flags);
+    fault = fault != NULL ? fault : nodes_fault(p, w->f->page_size);
+    return fault == NULL || wrong(w, fault, page);
 }
 
 static bool is_table(struct span name)
@@ -352,6 +304,15 @@ static bool free_take(struct walk *w, uint64_t page, struct span key, struct spa
 
 static bool tree_walk(struct walk *w, const uint8_t *tree, enum tree_kind kind);
 
+static bool table_walk(struct walk *w, struct span name, const uint8_t *tree)
+{
+    bool is_whole = tree_walk(w, tree, RECORDS);
+    for (size_t i = 0; i < KV_TABLES; i++) {
+        w->whole_tables[i] |= is_whole && span_is(name, lmdb_table_names[i]);
+    }
+    return is_whole;
+}
+
 static bool record_take(struct walk *w, uint64_t page, const uint8_t *node)
 {
     struct span value;
@@ -370,7 +331,7 @@ static bool record_take(struct walk *w, uint64_t page, const uint8_t *node)
         if (value.n != TREE_SIZE) {
             return wrong(w, "a table record is invalid", page);
         }
-        return tree_walk(w, value.p, RECORDS);
+        return table_walk(w, key_of(node), value.p);
     case RECORDS:
     default:
         /* A size that rotted becomes a true one when LMDB moves the record to another page: it takes as many
@@ -531,7 +492,9 @@ enum sg_err lmdb_pages_check(const struct lmdb_pages *f, char *why, size_t why_s
     if (!tree_walk(&w, end + AT_TABLES, TABLES) || !tree_walk(&w, end + AT_FREE, FREE_PAGES) ||
         !nothing_is_left(&w)) {
         err = explain(why, why_size, w.what, w.page);
-        err = w.is_lost && !is_free(&w) ? SG_UNKNOWN : err;
+        /* Lost rows come back from other replicas. Their table is walked last, because its name sorts last. */
+        bool has_promises = w.whole_tables[KV_META] && w.whole_tables[KV_LOG];
+        err = w.is_lost && !has_promises && !is_free(&w) ? SG_UNKNOWN : err;
     }
     mem_free(w.used);
     return err;

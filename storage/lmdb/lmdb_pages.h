@@ -28,7 +28,7 @@ extern const char *const lmdb_table_names[KV_TABLES];
 MUST_USE enum sg_err lmdb_pages_check_ends(const struct lmdb_pages *f, char *why, size_t why_size);
 /* Is there a way to each record, and only to pages that are not free? Records are not
  * looked at: they have their own checksums. SG_CORRUPT: why names the page. SG_UNKNOWN: a page
- * is missing, and with it perhaps many, so the newest version of a record need not be there. */
+ * of the logs, terms or votes is missing, and with it perhaps many, so the newest version of such a record need not be there. */
 MUST_USE enum sg_err lmdb_pages_check(const struct lmdb_pages *f, char *why, size_t why_size);
 
 /* Can a record stand at this byte of the file? Headers and pointers of pages are not
