@@ -152,7 +152,7 @@ static enum sg_err unseal(struct kv *kv, enum kv_table table, struct span key, s
                           struct span *value)
 {
     if (stored.n < KV_CHECKSUM_SIZE) {
-        return kv_corrupt(kv, table, key, "too short");
+        return kv_corrupt(kv, table, key, stored.n == 0 ? "damaged key or pointer" : "too short");
     }
     struct span content = span_of(stored.p, stored.n - KV_CHECKSUM_SIZE);
     bool *is_checked = kv->ops->checked == NULL ? NULL : kv->ops->checked(kv->impl);
@@ -312,6 +312,28 @@ static void start_at(struct kv_cursor *c)
     }
 }
 
+/* Return true if a row lacks the cursor's prefix only because one bit of its key is wrong. The walk would end early. */
+static bool lost_prefix(const struct kv_cursor *c, struct span key, struct span stored)
+{
+    unsigned bits = 0;
+    if (c->table != KV_STATE || stored.p == NULL || key.n < c->prefix.n) {
+        return false;
+    }
+    for (size_t i = 0; i < c->prefix.n; i++) {
+        bits += (unsigned)__builtin_popcount(key.p[i] ^ c->prefix.p[i]);
+    }
+    if (bits != 1) {
+        return false;
+    }
+    struct bytes repaired = BYTES_NONE;
+    struct span value;
+    bytes_set(&repaired, key);
+    memcpy(repaired.p, c->prefix.p, c->prefix.n);
+    bool is_lost = kv_record_open(c->table, span_bytes(&repaired), stored, &value);
+    bytes_release(&repaired);
+    return is_lost;
+}
+
 enum sg_err kv_next(struct kv_cursor *c)
 {
     c->key = SPAN_NONE;
@@ -337,7 +359,7 @@ enum sg_err kv_next(struct kv_cursor *c)
             c->ended = err == SG_CORRUPT;
             return read_result(c->kv, c->table, span_bytes(&c->at), err);
         }
-        if (!has_prefix(found, span_bytes(&c->prefix))) {
+        if (!has_prefix(found, span_bytes(&c->prefix)) && !lost_prefix(c, found, stored)) {
             return SG_NOTFOUND;
         }
         c->started = true;

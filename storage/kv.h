@@ -46,9 +46,10 @@ static inline unsigned kv_region(struct span key)
 
 /* What an implementation provides: raw bytes, no checksums. Spans handed out
  * are valid until the transaction ends or, in a write transaction, until the
- * next put or del. Keys stored have 1 to KEY_SIZE_MAX_BYTES bytes; a key to
+ * next put or del; a key that seek found, until the next call. Keys stored have 1 to KEY_SIZE_MAX_BYTES bytes; a key to
  * seek from may be empty or one byte longer. get and seek may also answer
- * SG_CORRUPT when the store's own pages are damaged. */
+ * SG_CORRUPT when the store's own pages are damaged. An empty value that is not
+ * SPAN_NONE stands for a record that exists but cannot be read. */
 struct kv_ops {
     /* SG_IO; SG_BUSY: too many readers. A second write transaction is a broken
      * program (CHECK). */

@@ -11,9 +11,10 @@ struct over_kv {
     struct kv *store;
     struct kv_txn *txn;                  /* NULL: between two. */
     struct memtable *changes[MEMTABLES]; /* A frozen one may be NULL. */
-    struct span walked, walked_value; /* The store's record that the last call found by a seek, if it did. */
-    bool is_of_store;                 /* The value that was handed out last. */
-    bool is_checked;                  /* Always: memory of our own needs no checksum. */
+    struct bytes walked;                 /* The key of the store's record that the last seek found, if any. */
+    struct span walked_value;
+    bool is_of_store; /* The value that was handed out last. */
+    bool is_checked;  /* Always: memory of our own needs no checksum. */
     bool has_misplaced;
 };
 
@@ -40,7 +41,7 @@ static void over_abort(void *impl, struct kv_txn *txn)
     CHECK(txn == o->txn);
     kv_abort(o->store, txn);
     o->txn = NULL;
-    o->walked = SPAN_NONE;
+    bytes_clear(&o->walked);
 }
 
 /* A damaged page is the store's, whichever view has met it. */
@@ -83,7 +84,8 @@ static enum sg_err over_del(void *impl, struct kv_txn *txn, enum kv_table table,
     struct over_kv *o = impl;
     struct span value;
     (void)txn;
-    o->has_misplaced |= span_eq(key, o->walked) && !kv_record_open(table, key, o->walked_value, &value);
+    o->has_misplaced |=
+        span_eq(key, span_bytes(&o->walked)) && !kv_record_open(table, key, o->walked_value, &value);
     memtable_put(o->changes[ACTIVE], table, key, SPAN_NONE);
     return SG_OK;
 }
@@ -95,7 +97,7 @@ static enum sg_err over_seek(void *impl, struct kv_txn *txn, enum kv_table table
     struct over_kv *o = impl;
     enum sg_err err =
         of_store(o, o->store->ops->seek(o->store->impl, txn, table, key, backwards, found, value));
-    o->walked = err == SG_OK ? *found : SPAN_NONE;
+    bytes_set(&o->walked, err == SG_OK ? *found : SPAN_NONE);
     o->walked_value = err == SG_OK ? *value : SPAN_NONE;
     if (err != SG_OK && err != SG_NOTFOUND) {
         return err;
@@ -153,6 +155,7 @@ static void over_close(void *impl)
     struct over_kv *o = impl;
     memtable_free(o->changes[ACTIVE]);
     memtable_free(o->changes[FROZEN]);
+    bytes_release(&o->walked);
     mem_free(o);
 }
 

@@ -181,6 +181,8 @@
 #define JOURNAL_BUFFER_KEPT_BYTES (64u << 10) /* Of memory for what is written, between two writes. */
 #define JOURNAL_BLOCK_MAX_BYTES JOURNAL_SEGMENT_BYTES
 #define JOURNAL_RECORD_MAX_BYTES (ENTRY_SIZE_MAX_BYTES + 64u)
+/* A read refuses a pointer to any of this many most recently freed pages. */
+#define STORE_FREE_PAGES_CHECKED_MAX 65536
 
 /* --- Requests ----------------------------------------------------------- */
 #define REQUEST_SIZE_MAX_BYTES (4u << 20)

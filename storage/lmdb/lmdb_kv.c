@@ -24,7 +24,6 @@
 
 #define READER_CHECK_BEGINS 1024
 #define IDLE_READERS 16 /* Kept at most. */
-#define CURSORS (KV_TABLES + KV_REGIONS)
 
 struct table_cursor {
     MDB_cursor *cursor; /* NULL: not open. */
@@ -38,8 +37,10 @@ struct kv_txn {
     bool is_spent;             /* LMDB answers nothing in it any more. */
     bool has_failed;           /* A write in it did, which need be no damage. */
     bool has_table[KV_TABLES]; /* That it is there was looked at. */
-    struct table_cursor cursors[CURSORS];
-    struct table_cursor *walked[KV_TABLES]; /* Of the last seek; NULL: there was none. */
+    struct table_cursor cursors[KV_TABLES];
+    struct lmdb_rows *rows; /* Of a reader; NULL until it reads a row. */
+    size_t rows_snapshot;   /* The transaction ID whose free pages rows has; 0: none. */
+    bool has_rows;          /* rows is ready for this transaction. */
     struct kv_txn *next_idle;
 };
 
@@ -185,12 +186,13 @@ static bool give_idle(struct lmdb_readers *r, struct kv_txn *txn)
 
 static void free_reader(struct kv_txn *txn)
 {
-    for (unsigned i = 0; i < CURSORS; i++) {
+    for (unsigned i = 0; i < KV_TABLES; i++) {
         if (txn->cursors[i].cursor != NULL) {
             mdb_cursor_close(txn->cursors[i].cursor);
         }
     }
     mdb_txn_abort(txn->txn);
+    lmdb_rows_free(txn->rows);
     mem_free(txn);
 }
 
@@ -225,11 +227,12 @@ static enum sg_err lmdb_begin(void *impl, bool write, struct kv_txn **out)
 
 static void end_read(struct lmdb_store *s, struct kv_txn *txn)
 {
-    for (unsigned i = 0; i < CURSORS; i++) {
+    for (unsigned i = 0; i < KV_TABLES; i++) {
         txn->cursors[i].is_stale = true;
         txn->cursors[i].is_placed = false;
     }
     memset(txn->has_table, 0, sizeof txn->has_table);
+    txn->has_rows = false;
     mdb_txn_reset(txn->txn);
     if (txn->is_spent || !give_idle(s->readers, txn)) {
         free_reader(txn);
@@ -312,11 +315,57 @@ static enum sg_err lmdb_commit(void *impl, struct kv_txn *txn)
     return rc == 0 ? commit_result(s) : write_error(s, "commit", rc);
 }
 
-/* LMDB looks first at the page where a cursor stands, so a reader has one for each region of the rows. A writer has one
- * for each table: LMDB would move all others over each change. */
-static struct table_cursor *cursor_for(struct kv_txn *txn, enum kv_table table, struct span key)
+/* Give txn->rows the free pages of the transaction's snapshot, the most recently freed first. */
+static int load_free_pages(struct lmdb_store *s, struct kv_txn *txn)
 {
-    return &txn->cursors[table == KV_STATE && !txn->write ? KV_TABLES + kv_region(key) : (unsigned)table];
+    MDB_envinfo info;
+    MDB_cursor *cursor;
+    MDB_val key, list;
+    int rc = mdb_env_info(s->env, &info);
+    rc = rc == 0 ? mdb_cursor_open(txn->txn, FREE_PAGES_DBI, &cursor) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    uint64_t mapped = info.me_mapsize / s->map.page_size;
+    lmdb_rows_reset(txn->rows, info.me_last_pgno < mapped ? info.me_last_pgno + 1 : mapped);
+    while (rc == 0 && lmdb_rows_wants_free(txn->rows)) {
+        rc = mdb_cursor_get(cursor, &key, &list, MDB_PREV);
+        rc = rc == 0 && !lmdb_rows_add_free(txn->rows, span_of_val(list)) ? MDB_CORRUPTED : rc;
+    }
+    mdb_cursor_close(cursor);
+    return rc == MDB_NOTFOUND ? 0 : rc;
+}
+
+static int ready_rows(struct lmdb_store *s, struct kv_txn *txn)
+{
+    MDB_val name = val_of(span_str(lmdb_table_names[KV_STATE]));
+    MDB_val tree;
+    size_t snapshot = mdb_txn_id(txn->txn);
+    txn->rows = txn->rows != NULL ? txn->rows : lmdb_rows_new(s->map);
+    int rc = snapshot != 0 && txn->rows_snapshot == snapshot ? 0 : load_free_pages(s, txn);
+    txn->rows_snapshot = rc == 0 ? snapshot : 0;
+    rc = rc == 0 ? mdb_get(txn->txn, TABLES_DBI, &name, &tree) : rc;
+    rc = rc == MDB_NOTFOUND || (rc == 0 && !lmdb_rows_begin(txn->rows, span_of_val(tree))) ? MDB_CORRUPTED
+                                                                                           : rc;
+    txn->has_rows = rc == 0;
+    return rc;
+}
+
+/* Read a row in a read transaction: a get if found is NULL, and otherwise a seek. */
+static enum sg_err read_row(struct lmdb_store *s, struct kv_txn *txn, struct span key, bool backwards,
+                            struct span *found, struct span *value)
+{
+    const char *op = found == NULL ? "get" : "seek";
+    enum sg_err err = SG_OK;
+    lmdb_trap_begin(&s->place, op, KV_STATE, key);
+    int rc = txn->has_rows ? 0 : ready_rows(s, txn);
+    if (rc == 0) {
+        err = found == NULL ? lmdb_rows_get(txn->rows, key, value)
+                            : lmdb_rows_seek(txn->rows, key, backwards, found, value);
+    }
+    lmdb_trap_end();
+    rc = err == SG_CORRUPT ? MDB_CORRUPTED : rc;
+    return rc == 0 ? err : read_error(s, op, answer_in(txn, rc));
 }
 
 static int ready_cursor(struct lmdb_store *s, struct kv_txn *txn, enum kv_table table, struct table_cursor *c)
@@ -335,7 +384,10 @@ static enum sg_err lmdb_get(void *impl, struct kv_txn *txn, enum kv_table table,
                             struct span *value)
 {
     struct lmdb_store *s = impl;
-    struct table_cursor *c = cursor_for(txn, table, key);
+    if (table == KV_STATE && !txn->write) {
+        return read_row(s, txn, key, false, NULL, value);
+    }
+    struct table_cursor *c = &txn->cursors[table];
     MDB_val k = val_of(key);
     MDB_val v;
     lmdb_trap_begin(&s->place, "get", table, key);
@@ -367,7 +419,7 @@ static enum sg_err lmdb_put(void *impl, struct kv_txn *txn, enum kv_table table,
                             struct span value)
 {
     struct lmdb_store *s = impl;
-    struct table_cursor *c = cursor_for(txn, table, key);
+    struct table_cursor *c = &txn->cursors[table];
     CHECK(txn->write);
     MDB_val k = val_of(key);
     MDB_val v = val_of(value);
@@ -447,13 +499,13 @@ static enum sg_err lmdb_seek(void *impl, struct kv_txn *txn, enum kv_table table
                              bool backwards, struct span *found, struct span *value)
 {
     struct lmdb_store *s = impl;
-    struct table_cursor *c = txn->walked[table];
+    if (table == KV_STATE && !txn->write) {
+        return read_row(s, txn, key, backwards, found, value);
+    }
+    struct table_cursor *c = &txn->cursors[table];
     MDB_val k;
     MDB_val v;
     lmdb_trap_begin(&s->place, "seek", table, key);
-    /* A walk goes on with its cursor, whatever region a key names: a search by a key that has rotted leads elsewhere. */
-    c = c != NULL && !backwards && is_next(c, key) ? c : cursor_for(txn, table, key);
-    txn->walked[table] = c;
     int rc = ready_cursor(s, txn, table, c);
     if (rc == 0) {
         rc = backwards ? seek_backwards(c, key, &k, &v) : seek_forwards(c, key, &k, &v);

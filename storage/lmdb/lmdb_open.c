@@ -134,6 +134,30 @@ static int has_tables(MDB_txn *txn, bool *out)
     return rc;
 }
 
+/* LMDB does not say where it has mapped the file, but every record that it returns lies there. */
+static int locate_map(struct lmdb_store *s)
+{
+    const char *table = lmdb_table_names[KV_STATE];
+    MDB_val name = {.mv_size = strlen(table), .mv_data = (void *)(uintptr_t)table};
+    MDB_val record;
+    MDB_stat stat;
+    MDB_txn *txn;
+    MDB_dbi unnamed;
+    int fd;
+    int rc = mdb_env_get_fd(s->env, &fd);
+    rc = rc != 0 ? rc : mdb_env_stat(s->env, &stat);
+    rc = rc != 0 ? rc : mdb_txn_begin(s->env, NULL, MDB_RDONLY, &txn);
+    if (rc != 0) {
+        return rc;
+    }
+    s->map.page_size = stat.ms_psize;
+    rc = mdb_dbi_open(txn, NULL, 0, &unnamed);
+    rc = rc != 0 ? rc : mdb_get(txn, unnamed, &name, &record);
+    rc = rc == 0 && !lmdb_map_locate(&s->map, record.mv_data, fd) ? MDB_CORRUPTED : rc;
+    mdb_txn_abort(txn);
+    return rc;
+}
+
 /* Made only in an empty store: one that has tables has ours or is foreign. */
 static enum sg_err open_tables(struct lmdb_store *s, bool read_only, const char *dir, struct why why)
 {
@@ -158,6 +182,7 @@ static enum sg_err open_tables(struct lmdb_store *s, bool read_only, const char 
                     : explain(why, dir, DATA_NAME, "empty", SG_NOTFOUND);
     }
     rc = mdb_txn_commit(txn);
+    rc = rc != 0 ? rc : locate_map(s);
     return rc == 0 ? SG_OK : explain_mdb(why, dir, rc);
 }
 

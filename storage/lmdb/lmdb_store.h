@@ -9,11 +9,13 @@
 
 #include "storage/kv.h"
 #include "storage/lmdb/lmdb_lock.h"
+#include "storage/lmdb/lmdb_rows.h"
 #include "storage/lmdb/lmdb_trap.h"
 
 struct lmdb_store {
     struct MDB_env *env;
     unsigned tables[KV_TABLES]; /* MDB_dbi */
+    struct lmdb_map map;
     struct lmdb_place place;
     char *name; /* These two are for place. */
     char *suspect;

@@ -1,11 +1,13 @@
 """Random bits flip in live pages of one node's store, leader or follower, under load
 with repeated submissions. Nothing reaches the bank twice, nothing is missing, and
 every replica is level in the end, without a person: a process that ends is started
-again, as a service manager does, and that is all.
+again, as a service manager does, and that is all. Every final answer that a client gets
+meanwhile is true. One bit of each round on the leader is aimed at the way to one payment's ID.
 
 BITS: how many (16); A_ROUND: of them at once on a node (4); SEED: which; HEADS=1: only where
-headers and pointers of pages are, which is one bit in sixty."""
+headers and pointers of pages are, which is one bit in sixty. AIMED=1: every round is on the leader."""
 
+import json
 import os
 import random
 import struct
@@ -19,6 +21,8 @@ BITS = int(os.environ.get("BITS", "16"))
 A_ROUND = int(os.environ.get("A_ROUND", "4"))
 SEED = int(os.environ.get("SEED", "1"))
 HEADS = os.environ.get("HEADS") == "1"
+AIMED = os.environ.get("AIMED") == "1"
+RETRY = (3, 5, 6)  # Exit codes: unavailable, unknown, damaged.
 PAGE = 4096
 COUNTED_S = 4  # By then each replica has counted its rows, and read its log.
 LEVEL_S = 60  # A replica that is not level by then needs a person.
@@ -74,6 +78,31 @@ class Store:
         # A bit from before may stand where nobody reads, as in the place of a value that was replaced.
         return sorted(page for page in pages if (page + 1) * PAGE <= len(self.data))
 
+    def nodes(self, number):
+        """For each node of a page: its offset in the page, its key, and the page that it would name in a branch."""
+        page = self.page(number)
+        for at in struct.unpack_from(f"<{(struct.unpack_from('<H', page, 12)[0] - 16) // 2}H", page, 16):
+            child, _, key_size = struct.unpack_from("<IHH", page, at)
+            yield at, page[at + 8:at + 8 + key_size], child
+
+    def way_to(self, text):
+        """Byte ranges of the file that a search for the row whose key ends with text depends on."""
+        pages = {}
+        for number in self.live():
+            pages.setdefault(self.page(number)[10], []).append(number)
+        way = []
+        try:
+            for leaf in pages.get(2, []):
+                for i, (at, key, _) in enumerate(self.nodes(leaf)):
+                    if key.endswith(text):
+                        base = leaf * PAGE
+                        way = [(base + at + 8, len(key)), (base + at, 8), (base + 16 + 2 * i, 2), (base + 12, 2)]
+                        way += [(branch * PAGE + place, 8 + len(separator)) for branch in pages.get(1, [])
+                                for place, separator, child in self.nodes(branch) if child == leaf]
+        except struct.error:
+            return []
+        return way
+
 
 def flip(path, at, bit):
     """In the page cache, which the process has mapped: it reads the bit as the disk gave it."""
@@ -119,12 +148,67 @@ class Run:
         self.count = count
         self.ledger = Ledger()
         self.sent = []
+        self.indexes = {}
 
     def load(self, fresh=8):
         """New ones and again some of the old, as a client that got no answer does."""
         batch = transfers(A, fresh) + self.random.sample(self.sent, min(len(self.sent), 12))
-        self.ledger.note(batch, until("submissions are answered", lambda: self.submit(batch), limit=LEVEL_S))
+        results = until("submissions are answered", lambda: self.submit(batch), limit=LEVEL_S)
+        self.ledger.note(batch, results)
+        self.indexes.update((r["id"], r["index"]) for r in results[:fresh])
+        self.expect_replays(results[fresh:])
         self.sent += batch[:fresh]
+
+    def expect_replays(self, results):
+        for r in results:
+            same((r["outcome"], r.get("index")), ("folded", self.indexes[r["id"]]), f"the answer to a retry, {r}")
+        self.count["answers"] += len(results)
+
+    def final(self, *words):
+        """The output of a verb that must succeed, once it no longer tells the client to retry."""
+
+        def ask():
+            done = self.c.cli(*words, "-o", "json")
+            return None if done.returncode in RETRY else done
+
+        done = until(f"{words} gets a final answer", ask, limit=LEVEL_S)
+        same(done.returncode, 0, f"the status of {words}: {done.stdout}{done.stderr}")
+        self.count["answers"] += 1
+        return json.loads(done.stdout)
+
+    def ask_about(self, target, first):
+        """The first question meets the damage, so each kind takes its turn. target is pending."""
+
+        def change():
+            changed = [dict(t, amount=t["amount"] + 1) for t in self.sent[-100:]]
+            for r in until("submissions are answered", lambda: self.submit(changed), limit=LEVEL_S):
+                same(r["outcome"], "rejected", f"the answer to other content under a used ID, {r}")
+            self.count["answers"] += len(changed)
+
+        def show():
+            same(self.final("transfers", "show", target["id"], "--shard", A)["index"], self.indexes[target["id"]], "index")
+
+        def cancel():
+            self.final("transfers", "cancel", target["id"], "--shard", A, "--reason", "a test")
+            self.ledger.cancelled.add(target["id"])
+
+        def retry():
+            self.expect_replays(until("submissions are answered", lambda: self.submit([target]), limit=LEVEL_S))
+
+        questions = [change, show, cancel, retry]
+        for i in range(len(questions)):
+            questions[(first + i) % len(questions)]()
+
+    def aim(self, node):
+        """Flips a bit on the way to a new payment's ID. Returns the payment and the place."""
+        self.load(4)
+        target = self.sent[-2]
+        path = os.path.join(node.dir, "lane-0", "data.mdb")
+        start, size = self.random.choice(
+            until("the ID is stored", lambda: Store(path).way_to(target["id"].encode()), limit=LEVEL_S))
+        at, bit = start + self.random.randrange(size), self.random.randrange(8)
+        flip(path, at, bit)
+        return target, f"{at // PAGE}:{at % PAGE}.{bit} "
 
     def submit(self, batch):
         """None: in doubt, and to be sent again."""
@@ -170,11 +254,14 @@ class Run:
     def round(self, number, bits_count):
         c = self.c
         leader = c.leader(A)
-        node = leader if number % 2 == 0 else self.random.choice(c.others(leader))
+        node = leader if number % 2 == 0 or AIMED else self.random.choice(c.others(leader))
         mark = node.log_mark()
-        where = self.flip(node, bits_count)
+        target, where = self.aim(node) if node is leader else (None, "")
+        where += self.flip(node, bits_count - (node is leader))
         began = time.monotonic()
         try:
+            if target is not None:
+                self.ask_about(target, number if AIMED else number // 2)
             self.load()
             if number % 3 == 2:
                 c.cli("windows", "close", A)
@@ -244,7 +331,7 @@ def some_rounds(rng, count, first, bits):
 
 def test_bits():
     rng = random.Random(SEED)
-    count = {"bits": 0, "without effect": 0, "repaired": 0, "started again": 0, "level_s": [], "repaired_s": [],
+    count = {"bits": 0, "answers": 0, "without effect": 0, "repaired": 0, "started again": 0, "level_s": [], "repaired_s": [],
              "persons": []}
     number = 0
     while count["bits"] < BITS:
