@@ -26,6 +26,8 @@ struct mem_kv {
     uint64_t free_bytes;
     struct mem_cell *read; /* What was handed out last. */
     bool is_lost;
+    enum mem_kv_notices notices;
+    bool has_hidden_rows;
     mem_kv_fault fault;
     void *fault_impl;
 };
@@ -434,15 +436,22 @@ bool mem_kv_flip_bit_at(struct mem_kv *disk, enum kv_table table, size_t n, uint
 }
 
 /* One record gone from whatever is or may become the disk's content; as, unless
- * NULL: what it is called from now on. */
+ * NULL: what it is called from now on. A row whose loss is noticed stays, unreadable. */
 static void take_away(struct mem_kv *disk, enum kv_table table, struct span key, const struct bytes *as)
 {
+    bool is_noticed =
+        table == KV_STATE && disk->notices >= (as != NULL ? MEM_KV_NOTICES_KEYS : MEM_KV_NOTICES_ALL);
+    disk->has_hidden_rows |= table == KV_STATE && !is_noticed;
     disk->stamp++;
     struct mem_tree *trees[3] = {&disk->committed.table[table], &disk->flushed.table[table],
                                  disk->writer == NULL ? NULL : &disk->writer->snapshot.table[table]};
     for (size_t i = 0; i < 3 + disk->unflushed_count; i++) {
         struct mem_tree *t = i < 3 ? trees[i] : &disk->unflushed[i - 3].table[table];
         struct mem_cell *cell = t == NULL ? NULL : mem_tree_find(t, key);
+        if (cell != NULL && is_noticed) {
+            mem_tree_put(t, key, span_str(""));
+            continue;
+        }
         if (cell != NULL && as != NULL) {
             mem_tree_put(t, span_bytes(as), mem_cell_value(cell));
         }
@@ -458,8 +467,9 @@ static void take_away(struct mem_kv *disk, enum kv_table table, struct span key,
 bool mem_kv_vanish(struct mem_kv *disk, enum kv_table table, size_t n, size_t count)
 {
     bool any = false;
-    for (; count > 0; count--) {
-        struct mem_cell *cell = mem_tree_at(&disk->committed.table[table], n);
+    for (size_t before = mem_kv_count(disk, table), i = 0; i < count; i++) {
+        size_t gone = before - mem_kv_count(disk, table);
+        struct mem_cell *cell = mem_tree_at(&disk->committed.table[table], n + i - gone);
         if (cell == NULL) {
             break;
         }
@@ -488,6 +498,16 @@ bool mem_kv_rename(struct mem_kv *disk, enum kv_table table, size_t n, uint64_t 
     bytes_release(&key);
     bytes_release(&as);
     return true;
+}
+
+void mem_kv_set_notices(struct mem_kv *disk, enum mem_kv_notices notices)
+{
+    disk->notices = notices;
+}
+
+bool mem_kv_has_hidden_rows(const struct mem_kv *disk)
+{
+    return disk->has_hidden_rows;
 }
 
 uint64_t mem_kv_commits(const struct mem_kv *disk)

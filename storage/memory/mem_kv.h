@@ -98,6 +98,14 @@ bool mem_kv_flip_bit_at(struct mem_kv *disk, enum kv_table table, size_t n, uint
 bool mem_kv_vanish(struct mem_kv *disk, enum kv_table table, size_t n, size_t count);
 bool mem_kv_rename(struct mem_kv *disk, enum kv_table table, size_t n, uint64_t bit);
 
+/* Which of those two faults a read of the rows reports as SG_CORRUPT. The real store notices all that one wrong bit can
+ * do (storage/lmdb/lmdb_rows.h), but not rows that vanish because the disk dropped a write. */
+enum mem_kv_notices { MEM_KV_NOTICES_NONE, MEM_KV_NOTICES_KEYS, MEM_KV_NOTICES_ALL };
+/* The default is MEM_KV_NOTICES_NONE. */
+void mem_kv_set_notices(struct mem_kv *disk, enum mem_kv_notices notices);
+/* Return true if a row has ever been lost without a read being able to notice it. */
+bool mem_kv_has_hidden_rows(const struct mem_kv *disk);
+
 /* Commits that changed something, since mem_kv_new(). */
 uint64_t mem_kv_commits(const struct mem_kv *disk);
 

@@ -171,6 +171,30 @@ static bool may_be_refused(const struct promise *p)
     return p->original != NULL || p->prenote != NULL || p->transfer.hold;
 }
 
+/* No flipped bit excuses a false answer. Only a disk that drops whole writes does: no node can notice that alone. */
+static bool is_beyond_guards(struct sim *s, const struct promise *p)
+{
+    bool has_hidden = false;
+    for (unsigned i = 0; i < s->plan.nodes; i++) {
+        for (unsigned k = 0; k < s->hosts[i].lanes_count; k++) {
+            has_hidden = has_hidden || mem_kv_has_hidden_rows(s->hosts[i].lanes[k].disk);
+        }
+    }
+    return has_hidden && rot_spoils(s, p->shard + 1);
+}
+
+/* With an even seed, rows vanish behind a flipped bit in a page, and every answer is checked. With an odd seed, they
+ * vanish with a dropped write, which leaves the comparison of replicas something to find. */
+static void choose_damage(struct sim *s)
+{
+    for (unsigned i = 0; i < s->plan.nodes; i++) {
+        for (unsigned k = 0; k < s->hosts[i].lanes_count; k++) {
+            mem_kv_set_notices(s->hosts[i].lanes[k].disk,
+                               s->plan.seed % 2 == 0 ? MEM_KV_NOTICES_ALL : MEM_KV_NOTICES_KEYS);
+        }
+    }
+}
+
 static void promise_kept(struct sim *s, struct promise *p, const struct submit_result *r)
 {
     /* Answers overtake each other: "folded" may be heard before "accepted". */
@@ -205,7 +229,7 @@ void people_heard(struct sim *s, const struct people_item *item, const struct su
     if (!span_is(r->id, p->id) || r->shard.n != sim_shard_aba(p->shard).n) {
         sim_fail(s, "I-13", "the answer for transfer %s is about another one", p->id);
     }
-    if (rot_spoils(s, p->shard + 1) || retention_heard(s, p, r)) {
+    if (is_beyond_guards(s, p) || retention_heard(s, p, r)) {
         return;
     }
     s->stats.folded += r->outcome == OUTCOME_FOLDED;
@@ -323,7 +347,7 @@ void people_cancelled(struct client_call *c, struct promise *p, const struct rep
 {
     char text[256];
 
-    if (r == NULL || rot_spoils(c->sim, p->shard + 1)) {
+    if (r == NULL || is_beyond_guards(c->sim, p)) {
         return;
     }
     if (r->err == SG_OK) {
@@ -386,7 +410,7 @@ static void shown(struct client_call *c, const struct reply *r)
     char wanted[48];
     char text[1024];
 
-    if (rot_spoils(c->sim, p->shard + 1)) {
+    if (is_beyond_guards(c->sim, p)) {
         return;
     }
     if (r != NULL && r->err == SG_NOTFOUND && c->sim->plan.earlier == 0) {
@@ -556,6 +580,7 @@ void people_start(struct sim *s)
     if (p->apply_every_ms == 0) {
         s->people.shards_applied = p->shards;
     }
+    choose_damage(s);
     config_apply(s, 40);
     begin(s, p->submit_every_ms, 500, submit_some);
     begin(s, p->cancel_every_ms, 2000, cancel_one);
