@@ -12,6 +12,7 @@
 #include "supervisor/base/net_err.h"
 #include "supervisor/net/listen.h"
 #include "supervisor/net/lookup.h"
+#include "supervisor/peers/alarm.h"
 
 #define GREETING_SIZE 8
 #define PROTOCOL_REQ 0x30
@@ -50,6 +51,8 @@ struct pipes {
     pthread_cond_t slot_freed;
     nng_aio *aio; /* Accepts or dials, or sleeps before the next try. */
     bool is_busy; /* That aio's callback is still to come. */
+    struct alarm
+        *alarm; /* Ends that sleep or dial, or a dialer's wait for the greeting. NULL until it starts. */
     bool is_sleeping, is_stopped, is_paused;
     bool is_reaping;  /* Nobody is accepted until on_reaped(). */
     uint32_t wait_ms; /* The next sleep takes up to this long. */
@@ -109,9 +112,6 @@ static void read_begin(struct slot *s)
     const nng_iov room = {s->in.p + n,
                           s->has_greeted ? s->in.cap - n : GREETING_SIZE - n}; /* So a pause holds. */
     CHECK(nng_aio_set_iov(s->read_aio, 1, &room) == 0);
-    /* A silent stranger makes way for newer ones. A dialer has no other way out of a silence. */
-    bool is_patient = s->has_greeted || s->pipes->listener != NULL;
-    nng_aio_set_timeout(s->read_aio, is_patient ? NNG_DURATION_INFINITE : STREAM_GREET_MS);
     s->is_parked = false;
     nng_stream_recv(s->stream, s->read_aio);
 }
@@ -162,7 +162,8 @@ static int dialer_make(struct pipes *ps, const char *address)
 static void sleep_begin(struct pipes *ps)
 {
     ps->is_sleeping = true;
-    nng_sleep_aio((nng_duration)(1 + nng_random() % ps->wait_ms), ps->aio);
+    nng_sleep_aio(INT32_MAX, ps->aio);
+    alarm_set(ps->alarm, 1 + nng_random() % ps->wait_ms);
     ps->wait_ms = 2 * ps->wait_ms < RECONNECT_MAX_MS ? 2 * ps->wait_ms : RECONNECT_MAX_MS;
 }
 
@@ -179,7 +180,7 @@ static void on_lookup(void *impl, const struct lookup_result *result)
             ps->rules.unresolved(ps->rules.impl, result->why);
         }
         if (is_resolved && dialer_make(ps, net_address_text(&result->address, address)) == 0) {
-            nng_aio_set_timeout(ps->aio, (nng_duration)result->connect_ms);
+            alarm_set(ps->alarm, result->connect_ms);
             nng_stream_dialer_dial(ps->dialer, ps->aio);
         } else {
             sleep_begin(ps);
@@ -247,6 +248,21 @@ static void slot_begin(struct slot *s, nng_stream *stream)
     bytes_append(&s->waiting, greeting, sizeof greeting);
     write_begin(s);
     read_begin(s);
+    /* A silent stranger makes way for newer ones. A dialer has no other way out of a silence. */
+    if (ps->listener == NULL) {
+        alarm_set(ps->alarm, STREAM_GREET_MS);
+    }
+}
+
+static void on_alarm(void *impl)
+{
+    struct pipes *ps = impl;
+    struct slot *s = &ps->slots[0];
+    if (ps->is_busy) {
+        nng_aio_cancel(ps->aio);
+    } else if (s->stream != NULL) {
+        slot_close(s);
+    }
 }
 
 /* Each connection takes a descriptor and the room of a message, and a node proves itself with its first. */
@@ -299,6 +315,7 @@ static void on_connected(void *arg)
         !ps->is_sleeping && nng_aio_result(ps->aio) != 0; /* Nobody there, or no descriptor here. */
     nng_stream *stream = ps->is_sleeping || has_failed ? NULL : nng_aio_get_output(ps->aio, 0);
     ps->is_busy = false;
+    alarm_clear(ps->alarm);
     if (stream != NULL && ps->is_stopped) {
         nng_stream_free(stream);
     } else if (stream != NULL) {
@@ -393,6 +410,9 @@ static void on_read(void *arg)
     }
     lock(ps);
     ps->wait_ms = s->has_greeted ? RECONNECT_MIN_MS : ps->wait_ms;
+    if (s->has_greeted && ps->listener == NULL) {
+        alarm_clear(ps->alarm);
+    }
     goes_on = goes_on && !s->is_closed;
     if (!goes_on) {
         slot_close(s);
@@ -500,6 +520,7 @@ static void start(struct pipes *ps, const char *address)
 {
     lock(ps);
     CHECK(nng_aio_alloc(&ps->aio, on_connected, ps) == 0);
+    ps->alarm = ps->alarm != NULL ? ps->alarm : alarm_new(&ps->lock, on_alarm, ps);
     ps->is_ipc = is_ipc(address);
     ps->is_stopped = ps->is_busy = false;
     ps->wait_ms = RECONNECT_MIN_MS;
@@ -514,6 +535,9 @@ void pipes_stop(struct pipes *ps)
     }
     lock(ps);
     ps->is_stopped = true;
+    if (ps->alarm != NULL) {
+        alarm_clear(ps->alarm);
+    }
     for (struct slot *s = ps->slots; s < ps->slots + ps->slots_count; s++) {
         if (s->stream != NULL) {
             slot_close(s);
@@ -602,6 +626,9 @@ void pipes_free(struct pipes *ps)
         nng_aio_stop(s->write_aio);
         nng_aio_free(s->read_aio);
         nng_aio_free(s->write_aio);
+    }
+    if (ps->alarm != NULL) {
+        alarm_free(ps->alarm);
     }
     (void)pthread_cond_destroy(&ps->slot_freed);
     (void)pthread_mutex_destroy(&ps->lock);
