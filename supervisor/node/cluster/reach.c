@@ -35,6 +35,7 @@ void reach_note(struct node *n, size_t endpoint, const struct bank_report *repor
     put(r->can, endpoint,
         is_known && report->is_reachable && report->found != BANK_CLASS_NONE && has(r->probed, endpoint));
     put(r->cannot, endpoint, is_lost);
+    put(r->revived, endpoint, has(r->revived, endpoint) && is_known && !report->is_reachable);
 }
 
 bool reach_is_missed(const struct node *n, size_t endpoint)
@@ -50,12 +51,14 @@ bool reach_is_missed(const struct node *n, size_t endpoint)
 
 bool reach_needs_probe(const struct node *n, size_t endpoint)
 {
-    return reach_is_missed(n, endpoint) && !has(n->reach[n->self->id - 1].probed, endpoint);
+    const struct reach *r = &n->reach[n->self->id - 1];
+    return has(r->revived, endpoint) || (reach_is_missed(n, endpoint) && !has(r->probed, endpoint));
 }
 
 void reach_note_probe(struct node *n, size_t endpoint)
 {
     put(own(n)->probed, endpoint, true);
+    put(own(n)->revived, endpoint, false);
 }
 
 /* Without the zeros at its end: mostly there is nothing to say. */
@@ -92,9 +95,29 @@ static void copy(uint8_t *set, struct span from)
     }
 }
 
+static uint8_t byte_of(struct span set, size_t i)
+{
+    return i < set.n ? set.p[i] : 0;
+}
+
+/* Note the endpoints that a peer no longer misses, or newly reaches. before is what it said last. */
+static void note_revived(struct node *n, const struct reach *before, const struct message_node_status *status)
+{
+    struct reach *r = own(n);
+    if (r->version != n->model->version || before->version != r->version ||
+        status->formats.catalog_version != r->version) {
+        return;
+    }
+    for (size_t i = 0; i < (n->model->cluster.endpoints_count + 7) / 8; i++) {
+        r->revived[i] |= (uint8_t)((before->cannot[i] & ~byte_of(status->endpoints_lost, i)) |
+                                   (~before->can[i] & byte_of(status->endpoints_reached, i)));
+    }
+}
+
 void reach_hear(struct node *n, uint64_t from, const struct message_node_status *status)
 {
     struct reach *r = &n->reach[from - 1];
+    note_revived(n, r, status);
     memset(r, 0, sizeof *r);
     r->version = status->formats.catalog_version;
     copy(r->can, status->endpoints_reached);

@@ -20,6 +20,8 @@ struct reach {
     uint64_t version; /* Of the catalog; 0: it says nothing. */
     uint8_t can[REACH_SIZE], cannot[REACH_SIZE];
     uint8_t probed[REACH_SIZE]; /* This node only: it has probed the endpoint since another node lost it. */
+    uint8_t revived
+        [REACH_SIZE]; /* This node only: another node has reached the endpoint since this one lost it. */
 };
 
 /* What this node knows of an endpoint by its own requests; report NULL: nothing. */
@@ -27,7 +29,8 @@ void reach_note(struct node *n, size_t endpoint, const struct bank_report *repor
 /* Does a member miss this endpoint, so that it matters whether we reach it? */
 bool reach_is_missed(const struct node *n, size_t endpoint);
 /* Return true if another node has lost this endpoint and this node has not probed it since. Until it has, this node
- * does not claim to reach it: its last success may predate the outage. */
+ * does not claim to reach it: its last success may predate the outage. Also return true once when another node reports
+ * that an endpoint which this node has lost is back. */
 bool reach_needs_probe(const struct node *n, size_t endpoint);
 /* Record that a probe sent for that reason has ended. */
 void reach_note_probe(struct node *n, size_t endpoint);
