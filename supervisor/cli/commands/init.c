@@ -470,24 +470,34 @@ static bool is_owner(const char *text)
     return false;
 }
 
-static enum cli_exit make_one(struct init *i, const char *owner)
+/* host: NULL, or a name or address to add to a node's certificate. */
+static enum cli_exit make_one(struct init *i, const char *owner, const char *host)
 {
     char folder[NAME_SIZE_MAX + 16];
+    char path[PATH_SIZE + NAME_SIZE_MAX + 32];
     const char *name = strchr(owner, '/') + 1;
     bool is_node = strncmp(owner, "node/", 5) == 0;
-    enum cli_exit status = certify(i, owner, NULL, true);
 
     (void)snprintf(folder, sizeof folder, "%.*ss/%s", (int)(name - 1 - owner), owner, name);
-    if (status == CLI_DONE && !is_node) {
-        status = write_tool(i, folder);
-    }
+    (void)snprintf(path, sizeof path, "%s/%s/cert.pem", i->dir, folder);
+    bool is_renewal = access(path, F_OK) == 0;
+    enum cli_exit status = certify(i, owner, host, true);
     if (status == CLI_DONE) {
-        (void)printf(
-            "%s/%s has a new certificate for %s, valid for %d days%s\n", i->dir, folder, owner,
-            CERTIFICATE_DAYS,
-            is_node ? ". Copy only cert.pem and key.pem to the node, which loads them within a minute." : "");
+        status = is_node ? spread_revoked(i, SPAN_NONE) : write_tool(i, folder);
     }
-    return status;
+    if (status != CLI_DONE) {
+        return status;
+    }
+    (void)printf(
+        "%s/%s has a new certificate for %s, valid for %d days%s\n", i->dir, folder, owner, CERTIFICATE_DAYS,
+        !is_node     ? ""
+        : is_renewal ? ". Copy only cert.pem and key.pem to the node, which loads them within a minute."
+                     : ". Copy cert.pem, key.pem, ca.pem and crl.pem to the node.");
+    if (is_node && !is_renewal && host == NULL) {
+        (void)printf("The certificate names no host, so HTTPS clients will reject it. To add one, repeat the "
+                     "command with --address tcp://HOST:7410\n");
+    }
+    return CLI_DONE;
 }
 
 static enum cli_exit revoke_one(struct init *i, const char *owner)
@@ -576,6 +586,8 @@ enum cli_exit run_init(struct cli *c)
     char dir[PATH_SIZE];
     const char *one = c->args.option[OPTION_CERTIFICATE];
     const char *revoked = c->args.option[OPTION_REVOKE];
+    const char *address = c->args.option[OPTION_ADDRESS];
+    struct init_node node;
     enum cli_exit status;
 
     if (!absolute(c->args.words[0], dir)) {
@@ -588,10 +600,20 @@ enum cli_exit run_init(struct cli *c)
     if ((one != NULL && !is_owner(one)) || (revoked != NULL && !is_owner(revoked))) {
         return cli_fail(c, CLI_USAGE, "expected user/NAME, service/NAME or node/NAME");
     }
+    if (address != NULL && (one == NULL || strncmp(one, "node/", 5) != 0)) {
+        return cli_fail(c, CLI_USAGE, "--address needs --certificate node/NAME");
+    }
+    const char *scheme_end = address == NULL ? NULL : strstr(address, "://");
+    if (address != NULL && !take_host(span_str(scheme_end != NULL ? scheme_end + 3 : address), &node)) {
+        return cli_fail(c, CLI_USAGE,
+                        "--address: expected a host name or an IP address, as in tcp://10.0.0.4:7410");
+    }
     status = take_cluster(&i);
     status = status == CLI_DONE ? take_ca(&i) : status;
     if (status == CLI_DONE) {
-        status = one != NULL ? make_one(&i, one) : revoked != NULL ? revoke_one(&i, revoked) : make_all(&i);
+        status = one != NULL       ? make_one(&i, one, address != NULL ? node.host : NULL)
+                 : revoked != NULL ? revoke_one(&i, revoked)
+                                   : make_all(&i);
     }
     pair_release(&i.ca);
     return status;
