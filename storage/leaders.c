@@ -16,6 +16,7 @@ static const char *const cause_names[LEADER_CAUSES] = {
     [LEADER_SPREAD] = "spread",     [LEADER_LANE] = "lane",
     [LEADER_SLOW] = "slow",         [LEADER_CLOCK] = "clock",
     [LEADER_KEY] = "key",           [LEADER_ENDPOINT] = "endpoint",
+    [LEADER_SPACE] = "space",
 };
 
 const char *leader_cause_name(enum leader_cause cause)

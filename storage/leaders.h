@@ -24,6 +24,7 @@ enum leader_cause {
     LEADER_CLOCK,
     LEADER_KEY,
     LEADER_ENDPOINT,
+    LEADER_SPACE,
     LEADER_CAUSES
 };
 

@@ -923,7 +923,7 @@ LeaderChange:
     time: time When the replica learned of the new leader.
     leader: text The new leader.
     from: text? The previous leader, if it is known.
-    cause: (unknown|startup|timeout|disconnected|handover|shutdown|drained|operator|pinned|preferred|spread|lane|slow|clock|key|endpoint) Why it changed. Only the previous leader knows every reason for a transfer, and other replicas may say `handover`.
+    cause: (unknown|startup|timeout|disconnected|handover|shutdown|drained|operator|pinned|preferred|spread|lane|slow|clock|key|endpoint|space) Why it changed. Only the previous leader knows every reason for a transfer, and other replicas may say `handover`.
     text: text The cause in words.
 NextCutoff:
   doc: The next window to close.

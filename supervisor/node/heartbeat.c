@@ -15,7 +15,7 @@ static void tell(struct node *n, uint64_t to)
     }
     m.node_status.started_ms = n->started_wall_ms;
     m.node_status.leaving = n->state == NODE_LEAVING;
-    m.node_status.slow = atomic_load(&n->board.slow_lanes) != 0;
+    m.node_status.slow = lead_board_is_impaired(&n->board);
     m.node_status.version = span_str(SHARDGATE_VERSION_TEXT);
     members_own_formats(n, &m.node_status.formats);
     members_own_counts(n, &m.node_status);

@@ -56,7 +56,7 @@ void steer_tell(struct node *n)
 
 void steer_count(struct node *n)
 {
-    struct message_node_status own = {.slow = atomic_load(&n->board.slow_lanes) != 0};
+    struct message_node_status own = {.slow = lead_board_is_impaired(&n->board)};
     uint32_t slow = 0;
     members_own_counts(n, &own);
     for (uint64_t id = node_after(n, 0); id != 0; id = node_after(n, id)) {

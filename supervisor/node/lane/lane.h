@@ -93,13 +93,16 @@ struct replica_job {
 /* What the lanes of a node share about who leads. Any thread. */
 struct lead_board {
     _Atomic uint32_t leaders[NODES_MAX]; /* Shards that each node leads, by id - 1, as last heard. */
-    _Atomic uint32_t slow;               /* Nodes whose disk or loop is slow, a bit each (id - 1); */
-    _Atomic uint32_t slow_lanes;         /* of this node, the lanes that are, */
+    _Atomic uint32_t slow;               /* Nodes that are slow or low on space, a bit each (id - 1); */
+    _Atomic uint32_t slow_lanes;         /* of this node, the lanes that are slow, */
     _Atomic uint64_t took_ms;            /* and how long something took there. */
-    _Atomic uint64_t moved_ms;           /* Monotonic: this node last moved a leader where it is wanted. */
-    _Atomic uint64_t elections;          /* That replicas of this node have won since its start. */
+    _Atomic uint32_t full_lanes; /* Lanes of this node that are too low on space to accept payments. */
+    _Atomic uint64_t moved_ms;   /* Monotonic: this node last moved a leader where it is wanted. */
+    _Atomic uint64_t elections;  /* That replicas of this node have won since its start. */
 };
 #define LEADERS_UNKNOWN UINT32_MAX
+/* Return true if this node is slow or low on space. Its heartbeats then ask the others to give it no leadership. */
+bool lead_board_is_impaired(const struct lead_board *board);
 
 /* Leadership is given to somebody, and comes back: ever less often, then. Zero it before the first time. */
 struct lane_pause {

@@ -46,6 +46,11 @@ static bool is_keyless(const struct lane *l, uint64_t node)
     return (l->without_key & 1u << (node - 1)) != 0;
 }
 
+bool lead_board_is_impaired(const struct lead_board *board)
+{
+    return atomic_load(&board->slow_lanes) != 0 || atomic_load(&board->full_lanes) != 0;
+}
+
 static bool is_slow(const struct lane *l, uint64_t node)
 {
     return (atomic_load(&l->board->slow) & 1u << (node - 1)) != 0;
@@ -165,8 +170,8 @@ static void slot_give_away(struct lane_slot *s, uint64_t now)
 }
 
 /* All that it leads waits for its disk, though the others have everything. When it gets leadership back each time, as
- * they come and go, a slow leader is better than none for a moment again and again. */
-static void slot_from_slow(struct lane_slot *s, uint64_t now)
+ * they come and go, a slow leader is better than none for a moment again and again. cause: LEADER_SLOW or LEADER_SPACE. */
+static void slot_relieve(struct lane_slot *s, enum leader_cause cause, uint64_t now)
 {
     const struct lane *l = s->lane;
     struct group_status status;
@@ -182,12 +187,13 @@ static void slot_from_slow(struct lane_slot *s, uint64_t now)
     if (status.transferee != 0 || heir == 0 || !lane_may_relieve(s, heir, now)) {
         return;
     }
-    (void)snprintf(text, sizeof text, "%s has a slow disk or event loop, so leadership is moving to %s",
-                   l->self->name, name_of(l, heir));
+    (void)snprintf(text, sizeof text, "%s %s, so leadership is moving to %s", l->self->name,
+                   cause == LEADER_SPACE ? "is low on disk space" : "has a slow disk or event loop",
+                   name_of(l, heir));
     shard_alert(s->shard, text);
     lane_pause_grow(&s->relieved, s->led_since_ms, now, SLOW_GIVE_AWAY_AFTER_MS);
     s->led_since_ms = now; /* Wait again before the next try. */
-    lane_hand_over(s, heir, LEADER_SLOW);
+    lane_hand_over(s, heir, cause);
 }
 
 /* Whoever leads encrypts payments and builds files: not this node, without the key. */
@@ -245,15 +251,28 @@ static void slot_to_who_reaches(struct lane_slot *s, uint64_t now)
         sg_err_name(err));
 }
 
+/* Return true if the lane's leaders refuse payments for lack of space, and record that on the board. */
+static bool space_is_low(struct lane *l)
+{
+    bool is_low = l->kv->ops->free_bytes(l->kv->impl) < STORE_FREE_SPACE_MIN_BYTES;
+    if (is_low) {
+        atomic_fetch_or(&l->board->full_lanes, 1u << l->number);
+    } else {
+        atomic_fetch_and(&l->board->full_lanes, ~(1u << l->number));
+    }
+    return is_low;
+}
+
 void lane_lead_tick(struct lane *l)
 {
     uint64_t now = loop_now_ms(l->loop);
     struct clock_judgement j = clock_judge(l->clocks, now, loop_wall_ms(l->loop));
     bool is_other = j.own.verdict != l->clock_verdict;
+    bool is_full = space_is_low(l);
     l->clock_verdict = j.own.verdict;
     l->clocks_off = j.off;
     l->without_key = atomic_load(l->keyless);
-    if (is_other || j.own.verdict == DUTY_CLOCK_OFF || atomic_load(&l->board->slow_lanes) != 0) {
+    if (is_other || is_full || j.own.verdict == DUTY_CLOCK_OFF || atomic_load(&l->board->slow_lanes) != 0) {
         lane_stir_all(l);
     }
     for (size_t i = 0; !l->leaving && i < l->stirred_count; i++) {
@@ -266,8 +285,8 @@ void lane_lead_tick(struct lane *l)
             if (!is_other) { /* All clocks may have been set at once: the next heartbeats tell. */
                 slot_give_away(s, now);
             }
-        } else if (atomic_load(&l->board->slow_lanes) != 0) {
-            slot_from_slow(s, now);
+        } else if (is_full || atomic_load(&l->board->slow_lanes) != 0) {
+            slot_relieve(s, is_full ? LEADER_SPACE : LEADER_SLOW, now);
         } else {
             slot_to_who_reaches(s, now);
         }

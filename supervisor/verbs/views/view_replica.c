@@ -130,6 +130,7 @@ static json_t *cause_text(enum leader_cause cause, const char *from)
         [LEADER_CLOCK] = {"transfer: ", " had a wrong clock"},
         [LEADER_KEY] = {"transfer: ", " lacked the encryption key"},
         [LEADER_ENDPOINT] = {"transfer: ", " could not reach the bank"},
+        [LEADER_SPACE] = {"transfer: ", " was low on disk space"},
     };
     struct bytes text = BYTES_NONE;
 
