@@ -42,6 +42,15 @@ static bool is_from_a_member(const json_t *status)
     return strcmp(field(node_row(status, field(status, "answered_by")), "state"), "up") == 0;
 }
 
+/* Return true if status comes from a node that takes itself for a member, although judge, which has a quorum, refuses
+ * it. Such a node missed a recovery, and its status blames all the others. */
+static bool is_outvoted(const json_t *status, const json_t *judge)
+{
+    return is_from_a_member(status) && is_from_a_member(judge) &&
+           strcmp(field(judge, "health"), "unavailable") != 0 &&
+           strcmp(field(node_row(judge, field(status, "answered_by")), "state"), "refused") == 0;
+}
+
 /* What depends on who looks: how a node sees others and their leaders is its own view of the network, and is said
  * with its name. */
 static bool is_view(const char *kind)
@@ -129,8 +138,9 @@ static json_t *ask_others(struct cli *c, json_t *base)
     size_t count = nodes_ask(c, json_object_get(base, "nodes"), field(base, "answered_by"), &r, others);
     size_t i;
 
-    for (i = 0; i < count && !is_from_a_member(base); i++) {
-        if (others[i].document != NULL) {
+    for (i = 0; i < count; i++) {
+        if (others[i].document != NULL &&
+            (!is_from_a_member(base) || is_outvoted(base, others[i].document))) {
             json_t *better = others[i].document;
             others[i].document = base;
             base = better;
@@ -141,6 +151,10 @@ static json_t *ask_others(struct cli *c, json_t *base)
     symptoms_init(&all);
     symptoms_join(&all, json_object_get(base, "attention"), NULL, is_view);
     for (i = 0; i < count; i++) {
+        if (is_outvoted(others[i].document, base)) {
+            json_decref(others[i].document);
+            continue;
+        }
         symptoms_join(&all, json_object_get(others[i].document, "attention"),
                       field(others[i].document, "answered_by"), is_view);
         take_lags(lags, others[i].document);

@@ -135,8 +135,9 @@ static void attention_disk(const struct node *n, struct symptoms *list)
             char text[384];
             (void)snprintf(
                 text, sizeof text,
-                "the disk of %s has %llu MiB free, and the node accepts no payments below %llu MiB. Free "
-                "some space, or move its leaders with 'shardgate nodes drain %s --reason \"disk full\"'",
+                "the disk of %s has %llu MiB free, and the node accepts no payments below %llu MiB. It "
+                "hands leadership to nodes that have room. Free some space, then check with 'shardgate nodes "
+                "show %s'",
                 kv->name, (unsigned long long)(free_bytes >> 20),
                 (unsigned long long)(STORE_FREE_SPACE_MIN_BYTES >> 20), n->self->name);
             attention(list, "disk", n->self->name, text);
@@ -299,10 +300,13 @@ static void attention_missing(const struct node *n, size_t i, bool quorum, struc
         bool is_new = row != NULL && placing_has_next(n, row);
         (void)snprintf(text, sizeof text,
                        "the node %s. It is refused because it may have lost votes and payments. Start it "
-                       "with its original directory. If that is lost, run 'shardgate nodes replace %s'",
+                       "with its original directory. If that is lost, run 'shardgate nodes replace %s'%s",
                        is_new ? "has a new, empty data directory"
                               : "has a different data directory than it joined with",
-                       m->founder->name);
+                       m->founder->name,
+                       is_new ? ""
+                              : ". If it missed a recovery, run 'shardgate recover apply PLAN BACKUP "
+                                "--config NODE_FILE' there instead");
     } else {
         (void)snprintf(
             text, sizeof text,
@@ -321,7 +325,16 @@ static void attention_standby(const struct node *n, uint64_t id, struct symptoms
     char text[448];
     char word[SHELL_WORD_SIZE(ADDRESS_SIZE_MAX)];
 
-    if (f != n->self && !member_is_alive(n, id)) {
+    if (strcmp(member_state_name(n, id), "refused") == 0) {
+        (void)snprintf(
+            text, sizeof text,
+            "the standby is refused and replicates nothing, because its data directory is from before a "
+            "recovery or is not the one it joined with. After a recovery, stop it and run 'shardgate recover "
+            "apply "
+            "PLAN BACKUP --config NODE_FILE' there. Otherwise, run 'shardgate nodes replace %s'",
+            f->name);
+        attention_cause(list, "standby", f->name, text, "node", f->name);
+    } else if (f != n->self && !member_is_alive(n, id)) {
         (void)snprintf(text, sizeof text,
                        "the standby is unreachable from %s. If this site were lost now, payments accepted "
                        "since it stopped answering would be lost. Check it with 'shardgate ping %s'",
