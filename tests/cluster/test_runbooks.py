@@ -110,11 +110,20 @@ def paid(bank):
     return sum(len(file.entries) for file in bank.files())
 
 
+def check_sample(output):
+    """The output has the tables and columns that the sample of 'shards show' has."""
+    with open(os.path.join(ROOT, "docs", "operations.md"), encoding="utf-8") as f:
+        tables = f.read().split("```text\n")[1].partition("```")[0].split("\n\n")[1:]
+    for table in tables:
+        heading = " ".join(" ".join(table.splitlines()[:2]).split())
+        check(heading in " ".join(output.split()), f"no {heading!r} in\n{output}")
+
+
 def test_the_banks_server_is_down():
     with shard(bank_is_up=False) as (o, _):
         o.close("sealed")
         o.run("FileLate", "status", "files show")
-        o.run("operations", "files list", "files show")
+        check_sample(o.run("operations", "files list", "files show", "shards show"))
         for page in ("operations", "FileLate", "troubleshooting"):
             o.run(page, "endpoints probe", status=1)
         for page in ("operations", "Taken"):
@@ -232,13 +241,13 @@ def test_a_duplicate_file():
         o.close()
         sent = bank.files()[0].data
         files = []
-        for modifier in (b"X", b"Y", b"Z"):
+        for modifier in (b"X", b"Y"):
             o.write("payroll.ach", sent[:33] + modifier + sent[34:])
             files += o.c.ask("transfers", "submit", "payroll.ach")["files"]
         o.wait_items("duplicate")
-        o.here["ach-1234567890-2611300930B"] = files[1]["id"]
+        o.here["ach-1234567890-2611300930B"] = files[0]["id"]
         o.run("Duplicate", "transfers list", "transfers show", "transfers release")
-        o.here["ach-1234567890-2611300930B"] = files[2]["id"]
+        o.here["ach-1234567890-2611300930B"] = files[1]["id"]
         o.run("Duplicate", "transfers cancel")
         o.wait_items()
 
