@@ -17,8 +17,8 @@
 
 #define MAGIC 0xBEEFC0DEu
 #define VERSION 1u
-#define PAGE_SIZE_MIN 512u
-#define PAGE_SIZE_MAX 32768u /* LMDB uses no larger page, whatever the system's size is. */
+#define SMALLEST_PAGE_BYTES 512u
+#define LARGEST_PAGE_BYTES 32768u /* LMDB uses no larger page, whatever the system's size is. */
 #define PAGES_PROBED 8
 /* Pages that one transaction frees again were perhaps never written; they are 131071 at most. */
 #define LONG_HOLE_BYTES (1ll << 30)
@@ -60,18 +60,18 @@ static size_t page_size_of(int fd)
 {
     uint8_t field[8];
     size_t size = pread(fd, field, sizeof field, AT_FREE) == sizeof field ? u32(field) : 0;
-    if (size >= PAGE_SIZE_MIN && size <= PAGE_SIZE_MAX && (size & (size - 1)) == 0) {
+    if (size >= SMALLEST_PAGE_BYTES && size <= LARGEST_PAGE_BYTES && (size & (size - 1)) == 0) {
         return size;
     }
     for (uint64_t page = 1; page < PAGES_PROBED; page++) {
-        for (size = PAGE_SIZE_MAX; size >= PAGE_SIZE_MIN; size /= 2) {
+        for (size = LARGEST_PAGE_BYTES; size >= SMALLEST_PAGE_BYTES; size /= 2) {
             if (pread(fd, field, sizeof field, (off_t)(page * size)) == sizeof field && u64(field) == page) {
                 return size;
             }
         }
     }
     size = (size_t)sysconf(_SC_PAGESIZE);
-    return size < PAGE_SIZE_MAX ? size : PAGE_SIZE_MAX;
+    return size < LARGEST_PAGE_BYTES ? size : LARGEST_PAGE_BYTES;
 }
 
 enum sg_err lmdb_pages_open(const char *dir, struct lmdb_pages *out, char *why, size_t why_size)

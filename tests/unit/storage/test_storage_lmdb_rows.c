@@ -234,6 +234,45 @@ static void a_wrong_key_damages_only_its_record(void **state)
     assert_false(kv_is_broken(&t->f->kv));
 }
 
+/* The last row of a prefix can take the next prefix and still be in order. */
+static void a_row_that_leaves_its_prefix_is_missed(void **state)
+{
+    struct tree *t = *state;
+    for (size_t n = 0; n < t->pages_count; n++) {
+        const uint8_t *page = t->file + t->pages[n];
+        for (size_t i = 0; u16(page + 10) == LEAF && i < nodes_count(page); i++) {
+            const uint8_t *key = key_of(node_at(page, i)).p;
+            if (key[PREFIX_SIZE + 3] == '8' || key[PREFIX_SIZE + 3] == '0') {
+                try_bit(t, (size_t)(key - t->file) + PREFIX_SIZE - 1, 0);
+            }
+        }
+    }
+    assert_true(t->noticed > 0);
+}
+
+/* Ended readers are kept for reuse, with their cursors and checked leaves. */
+static void a_reused_reader_sees_the_newest_commit(void **state)
+{
+    struct tree *t = *state;
+    struct kv *kv = &t->f->kv;
+    struct span key = span_str(t->keys[2]);
+    for (uint8_t version = 0; version < 4; version++) {
+        struct kv_txn *txn;
+        struct span value;
+        assert_int_equal(kv_begin(kv, true, &txn), SG_OK);
+        for (enum kv_table table = 0; table < KV_TABLES; table++) {
+            assert_int_equal(kv_put(kv, txn, table, key, span_of(&version, 1)), SG_OK);
+        }
+        assert_int_equal(kv_commit(kv, txn), SG_OK);
+        assert_int_equal(kv_begin(kv, false, &txn), SG_OK);
+        for (enum kv_table table = 0; table < KV_TABLES; table++) {
+            assert_int_equal(kv_get(kv, txn, table, key, &value), SG_OK);
+            assert_true(span_eq(value, span_of(&version, 1)));
+        }
+        kv_abort(kv, txn);
+    }
+}
+
 static void quiet(void *impl, enum log_level level, const char *line)
 {
     (void)impl;
@@ -250,6 +289,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_old_version_of_a_leaf_is_refused, tree_make, tree_drop),
         cmocka_unit_test_setup_teardown(no_flipped_bit_gives_a_false_result, tree_make, tree_drop),
         cmocka_unit_test_setup_teardown(a_wrong_key_damages_only_its_record, tree_make, tree_drop),
+        cmocka_unit_test_setup_teardown(a_row_that_leaves_its_prefix_is_missed, tree_make, tree_drop),
+        cmocka_unit_test_setup_teardown(a_reused_reader_sees_the_newest_commit, tree_make, tree_drop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

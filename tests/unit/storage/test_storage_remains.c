@@ -26,12 +26,12 @@
 #include "storage/journal/replay.h"
 #include "tests/support/test_lmdb.h"
 #include "tests/support/test_random.h"
+#include "storage/lmdb/lmdb_layout.h"
 
 #define GROUPS 4
 #define TERMS 4
 #define ENTRIES 5 /* A term. */
 #define PAGE 4096
-#define ENDS 2 /* Pages that are no tree's. */
 
 static const uint64_t groups[GROUPS] = {0, 11000015, 21000021, 999999992};
 
@@ -257,18 +257,24 @@ static void a_lost_page_takes_no_vote(void **state)
     fill(f);
     struct bytes file = file_read(f->data);
     size_t lost = 0;
+    size_t rebuilt = 0;
     for (size_t at = (size_t)2 * PAGE; at < file.n; at += PAGE) {
         uint8_t page[PAGE];
         memcpy(page, file.p + at, PAGE);
         memset(file.p + at, 0, PAGE);
         enum sg_err err = check(&file);
         lost += err == SG_UNKNOWN;
-        if (err == SG_CORRUPT) { /* No records were there. */
+        if (u16(page + 10) == LEAF && memcmp(key_of(node_at(page, 0)).p, "row ", 4) == 0) {
+            assert_int_not_equal(err, SG_UNKNOWN); /* Other replicas have the rows. */
+            rebuilt += err == SG_CORRUPT;
+        }
+        if (err == SG_CORRUPT) { /* Only rows were there, or nothing. */
             expect_all(&file, true);
         }
         memcpy(file.p + at, page, PAGE);
     }
-    assert_true(lost > 5);
+    assert_true(lost >= 2); /* The log and the votes. */
+    assert_true(rebuilt > 5);
     bytes_release(&file);
 }
 
