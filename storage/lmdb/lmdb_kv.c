@@ -319,7 +319,7 @@ static enum sg_err lmdb_commit(void *impl, struct kv_txn *txn)
 static int load_free_pages(struct lmdb_store *s, struct kv_txn *txn)
 {
     MDB_envinfo info;
-    MDB_cursor *cursor;
+    MDB_cursor *cursor = NULL;
     MDB_val key, list;
     int rc = mdb_env_info(s->env, &info);
     rc = rc == 0 ? mdb_cursor_open(txn->txn, FREE_PAGES_DBI, &cursor) : rc;
@@ -339,7 +339,7 @@ static int load_free_pages(struct lmdb_store *s, struct kv_txn *txn)
 static int ready_rows(struct lmdb_store *s, struct kv_txn *txn)
 {
     MDB_val name = val_of(span_str(lmdb_table_names[KV_STATE]));
-    MDB_val tree;
+    MDB_val tree = {0};
     size_t snapshot = mdb_txn_id(txn->txn);
     txn->rows = txn->rows != NULL ? txn->rows : lmdb_rows_new(s->map);
     int rc = snapshot != 0 && txn->rows_snapshot == snapshot ? 0 : load_free_pages(s, txn);

@@ -139,9 +139,9 @@ static int locate_map(struct lmdb_store *s)
 {
     const char *table = lmdb_table_names[KV_STATE];
     MDB_val name = {.mv_size = strlen(table), .mv_data = (void *)(uintptr_t)table};
-    MDB_val record;
-    MDB_stat stat;
-    MDB_txn *txn;
+    MDB_val record = {0};
+    MDB_stat stat = {0};
+    MDB_txn *txn = NULL;
     MDB_dbi unnamed;
     int fd;
     int rc = mdb_env_get_fd(s->env, &fd);

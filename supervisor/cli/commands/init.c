@@ -587,7 +587,7 @@ enum cli_exit run_init(struct cli *c)
     const char *one = c->args.option[OPTION_CERTIFICATE];
     const char *revoked = c->args.option[OPTION_REVOKE];
     const char *address = c->args.option[OPTION_ADDRESS];
-    struct init_node node;
+    struct init_node node = {.port = 0};
     enum cli_exit status;
 
     if (!absolute(c->args.words[0], dir)) {
