@@ -162,11 +162,19 @@ struct rebuild {
     uint64_t helped;   /* Of a leader: the owner is to hear that this node gets our rows; 0: no. */
 };
 
+/* resend.c: entries that a follower acknowledged and may no longer have. */
+struct resend {
+    unsigned rejections; /* Of acknowledged entries, since the follower last confirmed them. */
+    uint64_t since_ms;   /* Loop time of the first of these. */
+    uint64_t upto;       /* It lost entries, and is behind until it has this one again; 0: it lost none. */
+};
+
 struct peer {
     uint64_t node;
     uint64_t read_round; /* It was of our term when it heard of this one. */
     uint64_t heard_ms;   /* Loop time of its last AppendEntries result; 0: never. */
     struct compared compared;
+    struct resend resend;
     bool rebuilding; /* It wants our rows, and has not told of a state like ours since. */
     bool is_new;     /* And never had any. */
     bool distrusted; /* By a person; until it says that it wants our rows. */
@@ -389,6 +397,15 @@ bool sleep_are_voters_linked(const struct group *g);
 /* Of a leader: does a living replica owe an answer to the heartbeat of that time, or to the order to sleep? */
 bool sleep_awaits_answer(const struct group *g, uint64_t since_ms);
 void sleep_stop(struct group *g);
+
+/* --- resend.c ------------------------------------------------------------- */
+
+/* On a leader, before libraft sees the result: detect that the follower has lost acknowledged entries. */
+void resend_note_result(struct group *g, struct peer *p, const struct message_append_entries_result *r);
+/* On a leader: the follower's log ends at last_index. If it had acknowledged more, send that again. */
+void resend_after(struct group *g, struct peer *p, uint64_t last_index);
+/* On a leader: return whether the follower still lacks entries that it lost. */
+bool resend_is_pending(const struct group *g, const struct peer *p);
 
 /* --- read.c --------------------------------------------------------------- */
 

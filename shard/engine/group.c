@@ -231,7 +231,7 @@ static void status_replica(const struct group *g, const struct raft_server *serv
         if (leads && p->node == server->id) {
             out->is_recent = peer_is_heard(g, p);
             out->installing = p->sender != NULL;
-            out->is_rebuilding = p->rebuilding || p->distrusted;
+            out->is_rebuilding = p->rebuilding || p->distrusted || resend_is_pending(g, p);
             out->is_new = p->rebuilding && p->is_new;
             out->is_distrusted = p->distrusted;
             out->differs = p->compared.differs;

@@ -311,7 +311,7 @@ struct group_replica {
     uint64_t match_index; /* Known to the leader only; else 0. */
     bool is_recent;       /* Heard within an election timeout (leader only). */
     bool installing;      /* A snapshot is on its way to it (leader only). */
-    bool is_rebuilding;   /* Its rows were wrong, and it gets ours (leader only), */
+    bool is_rebuilding;   /* It gets our rows, or entries that it lost (leader only), */
     bool is_new;          /* or it never had any. */
     bool is_distrusted;   /* By a person, and it has not said yet that it wants ours (leader only). */
     bool differs;         /* Its rows are others than ours (leader only), */

@@ -90,6 +90,34 @@ bool guard_g6_result(const struct raft *r, uint64_t from, struct raft_append_ent
     return m->rejected > match;
 }
 
+/* libraft has no call that lowers a match index, and does not export this layout (src/progress.h of 0.22.1). */
+struct raft_progress {
+    unsigned short state, catch_up, features, capacity;
+    raft_index next_index, match_index;
+    raft_time last_send, last_recv;
+    raft_index snapshot_index;
+    raft_time snapshot_last_send;
+};
+#define PROGRESS_PROBE 0
+
+void guard_g6_forget_match(struct raft *r, uint64_t id)
+{
+    CHECK(r->state == RAFT_LEADER);
+    for (unsigned i = 0; i < r->configuration.n; i++) {
+        struct raft_progress *p = &r->leader_state.progress[i];
+        raft_index match = 0;
+        CHECK(raft_match_index(r, r->configuration.servers[i].id, &match) == 0);
+        CHECK(p->match_index == match); /* The layout is libraft's. */
+        if (r->configuration.servers[i].id == id) {
+            p->state = PROGRESS_PROBE;
+            p->catch_up = p->catch_up == RAFT_CATCH_UP_FINISHED ? RAFT_CATCH_UP_NONE : p->catch_up;
+            p->next_index = raft_last_index(r) + 1;
+            p->match_index = 0;
+            p->snapshot_index = 0;
+        }
+    }
+}
+
 /* libraft does not know terms below its snapshot and would reject the message,
  * or worse, append entries it has compacted away. All up to the snapshot is
  * committed, so it equals what the leader has. */

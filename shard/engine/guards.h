@@ -40,6 +40,8 @@ bool guard_g5_voters(size_t voters_count);
 /* G6a (N6): false: this rejection is older than what the peer has acknowledged,
  * drop it. Raises the peer's hint to what it has acknowledged. */
 bool guard_g6_result(const struct raft *r, uint64_t from, struct raft_append_entries_result *m);
+/* G6a: on a leader, forget what this replica has acknowledged, and probe it from the end of the log. */
+void guard_g6_forget_match(struct raft *r, uint64_t id);
 /* G6b (N6): anchor entries below the snapshot of a compacted follower at the
  * snapshot. Returns how many leading entries are to be left out. */
 size_t guard_g6_anchor(const struct raft *r, struct raft_append_entries *m);

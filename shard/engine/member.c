@@ -107,6 +107,7 @@ static void forget(struct group *g, uint64_t node)
         p->read_round = 0;
         p->heard_ms = 0;
         p->compared = (struct compared){0};
+        p->resend = (struct resend){0};
         p->rebuilding = false;
         p->distrusted = false;
     }

@@ -108,6 +108,9 @@ static void recv_append_entries_result(struct group *g, uint64_t from,
     };
     if (p != NULL && r->term == g->raft.current_term) {
         p->heard_ms = loop_now_ms(g->o.loop);
+        if (g->raft.state == RAFT_LEADER) {
+            resend_note_result(g, p, r);
+        }
     }
     if (!guard_g6_result(&g->raft, from, &rm.append_entries_result)) {
         return;

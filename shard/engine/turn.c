@@ -56,6 +56,9 @@ static void follow_role(struct group *g, unsigned state, const struct role *befo
          * first proposal; whichever, it is at the log's end. */
         const struct cache_entry *last = cache_get(&g->cache, g->last_index);
         g->ready_index = last != NULL && last->term == g->raft.current_term ? g->last_index : 0;
+        for (size_t i = 0; i < g->peers_count; i++) {
+            g->peers[i].resend = (struct resend){0};
+        }
         g->elections++;
         g->scope.term = g->raft.current_term;
         if (g->lost_ms == 0) {
