@@ -240,6 +240,8 @@ static const struct wire_field compare_fields[] = {
     {5, WIRE_U64, COMPARE_AT(state), 0, UINT64_MAX},
     {6, WIRE_BOOL, COMPARE_AT(counted), 0, 1},
     {7, WIRE_BOOL, COMPARE_AT(is_new), 0, 1},
+    {8, WIRE_U32, COMPARE_AT(voters), 0, UINT32_MAX},
+    {9, WIRE_U32, COMPARE_AT(learners), 0, UINT32_MAX},
 };
 TABLE(compare, message_compare, .is_input = true);
 

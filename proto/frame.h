@@ -207,6 +207,9 @@ enum compare_kind {
     COMPARE_UNDECIDED,    /* The leader's: ours differ and no majority decides. Count your rows. */
     COMPARE_ROWS_WANTED,  /* To the leader: my rows are lost; yours, please, of index or later. */
     COMPARE_DISTRUSTED,   /* The leader's: a person does not believe your rows. Get mine. */
+    /* Where does your log end? In both, index and index_term are the sender's last entry, and state pairs them. */
+    COMPARE_TAIL_QUESTION,
+    COMPARE_TAIL_ANSWER,
     COMPARE_KINDS
 };
 
@@ -217,6 +220,7 @@ struct message_compare {
     bool counted;   /* Of an answer: the sender has counted its rows since, and they are what its own set
                      * hash says. */
     bool is_new; /* Of COMPARE_ROWS_WANTED: the sender has begun and never had any: nothing is wrong there. */
+    uint32_t voters, learners; /* Of a tail: the sender's configuration, a bit for each node (id - 1). */
 };
 
 /* A round of a leader before it answers from its rows. A receiver of the same term

@@ -190,6 +190,9 @@
 /* A payment's status decides which repair commands it allows, and waiting payments are checked again when a file is built. */
 #define LEVEL_STATUS 3u
 
+/* Journals mark their end, and a replica whose journal lacks that mark compares its log with the other voters'. */
+#define LEVEL_END_MARK 3u
+
 /* The first program that speaks a level, "0.2.0"; NULL: not known to this one. */
 const char *level_program(uint32_t level);
 

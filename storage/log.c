@@ -8,6 +8,7 @@
  *   KV_META  'd' group(8)       ->  applied(8) why
  *   KV_META  'l' group(8)       ->  last(8) term(8) why
  *   KV_META  'o' group(8)       ->  index(8): entries before it are of an older log
+ *   KV_META  'u' group(8)       ->  nothing: the log is unverified
  *   KV_META  'n' name           ->  value
  *   KV_META  'c' name           ->  a copy of it
  *   KV_META  'f' ...            see kept.c
@@ -461,6 +462,27 @@ enum sg_err log_loss_del(struct kv *kv, struct kv_txn *txn, uint64_t group)
     return kv_del(kv, txn, KV_META, meta_key(key, 'l', group));
 }
 
+enum sg_err log_unverified_get(struct kv *kv, struct kv_txn *txn, uint64_t group, bool *is_unverified)
+{
+    uint8_t key[META_KEY_SIZE];
+    struct span value = SPAN_NONE;
+    enum sg_err err = kv_get(kv, txn, KV_META, meta_key(key, 'u', group), &value);
+    *is_unverified = err != SG_NOTFOUND;
+    return err == SG_NOTFOUND || err == SG_CORRUPT ? SG_OK : err;
+}
+
+enum sg_err log_unverified_put(struct kv *kv, struct kv_txn *txn, uint64_t group)
+{
+    uint8_t key[META_KEY_SIZE];
+    return kv_put(kv, txn, KV_META, meta_key(key, 'u', group), span_str(""));
+}
+
+enum sg_err log_unverified_del(struct kv *kv, struct kv_txn *txn, uint64_t group)
+{
+    uint8_t key[META_KEY_SIZE];
+    return kv_del(kv, txn, KV_META, meta_key(key, 'u', group));
+}
+
 /* An entry whose key rotted stands elsewhere, perhaps it was the last one. */
 static void drop_note(struct span key, bool is_damaged, uint64_t *next, uint64_t *strays)
 {
@@ -498,7 +520,7 @@ enum sg_err log_forget(struct kv *kv, struct kv_txn *txn, uint64_t group)
 {
     uint8_t key[META_KEY_SIZE];
     enum sg_err err = kv_del(kv, txn, KV_LOG, copy_key(key, group));
-    for (const char *kind = "mdloh"; err == SG_OK && *kind != '\0'; kind++) {
+    for (const char *kind = "mdlouh"; err == SG_OK && *kind != '\0'; kind++) {
         err = kv_del(kv, txn, KV_META, meta_key(key, *kind, group));
     }
     return err;

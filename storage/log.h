@@ -110,6 +110,12 @@ MUST_USE enum sg_err log_loss_get(struct kv *kv, struct kv_txn *txn, uint64_t gr
 MUST_USE enum sg_err log_loss_put(struct kv *kv, struct kv_txn *txn, uint64_t group,
                                   const struct log_loss *loss);
 MUST_USE enum sg_err log_loss_del(struct kv *kv, struct kv_txn *txn, uint64_t group);
+/* A log is unverified when its journal may have lost the newest entries, terms and votes, without a trace of how
+ * many. A damaged marker counts as one. */
+MUST_USE enum sg_err log_unverified_get(struct kv *kv, struct kv_txn *txn, uint64_t group,
+                                        bool *is_unverified);
+MUST_USE enum sg_err log_unverified_put(struct kv *kv, struct kv_txn *txn, uint64_t group);
+MUST_USE enum sg_err log_unverified_del(struct kv *kv, struct kv_txn *txn, uint64_t group);
 /* Remove all entries, damaged ones too. last: the highest index that there may have been
  * (0: none). SG_CORRUPT: a page of the store is damaged; abort the transaction. */
 MUST_USE enum sg_err log_drop(struct kv *kv, struct kv_txn *txn, uint64_t group, uint64_t *last);

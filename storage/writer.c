@@ -43,9 +43,10 @@ struct recorder {
     struct job_queue waiting;
     struct job_queue batch; /* Its records are written, or wait for room. */
     struct journal_batch records;
-    uint64_t number;         /* Of the last record. */
-    bool is_full;            /* The batch waits for the store to commit. */
-    struct meter times;      /* The worker's to write. */
+    uint64_t number;    /* Of the last record. */
+    bool is_full;       /* The batch waits for the store to commit. */
+    struct meter times; /* The worker's to write. */
+    bool is_mark_noted; /* The store knows that the journal marks its end. Of whichever worker commits. */
     struct writer_job begin; /* Tells the store of */
     struct journal *next;    /* the journal that it will have then; else NULL. */
 };
@@ -300,6 +301,10 @@ static enum sg_err commit(struct writer *w, struct kv_txn *txn, uint64_t taken)
 {
     const struct journal *journal = w->rec.journal;
     enum sg_err err = journal == NULL ? SG_OK : replay_note(w->kv, txn, journal_epoch(journal), taken);
+    if (err == SG_OK && journal != NULL && !w->rec.is_mark_noted && journal_is_marked(journal, taken)) {
+        w->rec.is_mark_noted = true;
+        err = replay_note_marked(w->kv, txn, journal_epoch(journal));
+    }
     if (err != SG_OK) {
         kv_abort(w->kv, txn);
         return err;
@@ -718,6 +723,9 @@ static enum sg_err begin_run(struct writer_job *job, struct kv *kv, struct kv_tx
 {
     const struct writer *w = CONTAINER_OF(job, struct writer, rec.begin);
     enum sg_err err = journal_prepare(w->rec.next);
+    if (err == SG_OK && journal_is_marked(w->rec.next, 0)) {
+        err = replay_note_marked(kv, txn, journal_epoch(w->rec.next));
+    }
     return err == SG_OK ? replay_note(kv, txn, journal_epoch(w->rec.next), 0) : err;
 }
 
@@ -740,6 +748,14 @@ void writer_journal(struct writer *w, const struct journal_options *options)
     w->rec.next = journal_new(options);
     w->rec.begin = (struct writer_job){.run = begin_run, .done = begin_done, .size_bytes = 64};
     writer_submit(w, &w->rec.begin);
+}
+
+void writer_mark_journal(struct writer *w)
+{
+    struct journal *journal = w->rec.next != NULL ? w->rec.next : w->rec.journal;
+    if (journal != NULL) {
+        journal_mark_end(journal);
+    }
 }
 
 const struct journal *writer_has_journal(const struct writer *w)

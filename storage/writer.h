@@ -86,6 +86,8 @@ void writer_submit(struct writer *w, struct writer_job *job);
 /* Begin to use a journal: from the commit on that tells the store of it. Its disk is borrowed as kv is.
  * Whoever opens the store next must replay() first. Once. */
 void writer_journal(struct writer *w, const struct journal_options *options);
+/* Have a journal that began without end marks write them from now on. Does nothing without a journal. */
+void writer_mark_journal(struct writer *w);
 /* Somebody waits for done() of a job that was submitted: the store commits as soon as it can. To be
  * called again while that is so. Does nothing without a journal. */
 void writer_flush(struct writer *w);

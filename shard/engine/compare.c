@@ -381,6 +381,8 @@ bool compare_receive(struct group *g, uint64_t from, const struct message_compar
         }
         break;
     case COMPARE_ROWS_WANTED:
+    case COMPARE_TAIL_QUESTION:
+    case COMPARE_TAIL_ANSWER:
     case COMPARE_KINDS:
         break;
     }

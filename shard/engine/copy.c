@@ -17,9 +17,10 @@ struct part {
 /* Keys are those of storage/log.c, storage/kept.h, storage/leaders.c and rows_place(). Term and vote come first: so a copy that is not whole is a
  * group that can be removed (group_remove()). */
 static const struct part parts[] = {
-    {KV_META, 'h', 0}, {KV_LOG, 0, 1ull << 63},   {KV_META, 'm', 0},         {KV_META, 'd', 0},
-    {KV_META, 'l', 0}, {KV_META, 'o', 0},         {KV_META, 'f', 0},         {KV_META, 't', 0},
-    {KV_LOG, 0, 0},    {KV_STATE, 0, 1ull << 62}, {KV_STATE, 0, 1ull << 63}, {KV_STATE, 0, 0},
+    {KV_META, 'h', 0}, {KV_LOG, 0, 1ull << 63}, {KV_META, 'u', 0},         {KV_META, 'm', 0},
+    {KV_META, 'd', 0}, {KV_META, 'l', 0},       {KV_META, 'o', 0},         {KV_META, 'f', 0},
+    {KV_META, 't', 0}, {KV_LOG, 0, 0},          {KV_STATE, 0, 1ull << 62}, {KV_STATE, 0, 1ull << 63},
+    {KV_STATE, 0, 0},
 };
 #define PARTS (sizeof parts / sizeof parts[0])
 

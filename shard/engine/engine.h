@@ -210,6 +210,7 @@ struct apply_job;
 struct snapshot_stage;
 struct install_job;
 struct mark_job;
+struct survey;
 
 struct group {
     struct group_options o;
@@ -276,6 +277,7 @@ struct group {
 
     /* A log that was lost (salvage.c): of entries up to loss_last, 0: nothing is missing. */
     uint64_t loss_last, loss_term;
+    struct survey *survey; /* The journal may have lost its end (survey.c); NULL: the log is verified. */
 
     /* Role. */
     uint64_t ready_index; /* A leader's first own entry: role_is_ready() (I-8). */
@@ -451,9 +453,21 @@ void compare_helped(struct group *g, struct peer *p);
 /* Has this leader counted its rows since it heard of others, and found them right? */
 bool compare_has_counted(const struct group *g);
 
+/* --- survey.c ------------------------------------------------------------- */
+
+/* Start verifying the log. Call once, after START. */
+void survey_open(struct group *g);
+void survey_stop(struct group *g);
+/* Look at every message first. Return true if nobody else may handle it. */
+bool survey_receive(struct group *g, uint64_t from, const struct message *m);
+/* Return whether this replica may vote for a candidate with this last entry. */
+bool survey_may_vote(const struct group *g, uint64_t last_index, uint64_t last_term);
+/* End the survey if the log has caught up. Call after the turn's writes are with the writer. */
+void survey_look(struct group *g);
+
 /* --- salvage.c ------------------------------------------------------------ */
 
-/* It has lost what it acknowledged: it does not stand for election. */
+/* It may have lost what it acknowledged: it does not stand for election. */
 bool salvage_is_mute(const struct group *g);
 /* May it vote for somebody with this last entry? */
 bool salvage_may_vote(const struct group *g, uint64_t last_index, uint64_t last_term);

@@ -195,6 +195,9 @@ enum sg_err group_open(const struct group_options *options, struct group **out, 
         goto err_after_start;
     }
     rebuild_open(g, stored->distrust);
+    if (stored->is_unverified) {
+        survey_open(g);
+    }
     group_stored_free(stored);
     timer_open(g);
     scrub_open(g);

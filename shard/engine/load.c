@@ -265,6 +265,9 @@ static enum sg_err load_all(struct loader *l)
     if (err == SG_OK) {
         err = load_loss(l);
     }
+    if (err == SG_OK) {
+        err = log_unverified_get(l->kv, l->txn, l->id, &l->s->is_unverified);
+    }
     return err == SG_OK ? load_entries(l) : err;
 }
 

@@ -13,6 +13,7 @@ struct group_stored {
     struct bytes mark_conf;
     struct log_bounds bounds;      /* Empty: first = last + 1. */
     uint64_t loss_last, loss_term; /* struct log_loss; 0: nothing is missing. */
+    bool is_unverified;            /* survey.c */
     bool joins;                    /* Began with nothing and got no snapshot since. */
     uint64_t applied;
     struct digest digest;

@@ -135,6 +135,7 @@ static void recv_request_vote(struct group *g, uint64_t from, const struct messa
         .pre_vote = v->pre_vote,
     };
     if (guard_g12_candidate(from, v->candidate_id) && v->term != 0 &&
+        survey_may_vote(g, v->last_log_index, v->last_log_term) &&
         salvage_may_vote(g, v->last_log_index, v->last_log_term)) {
         feed(g, &rm);
     }
@@ -272,6 +273,9 @@ void group_receive(struct group *g, uint64_t from, const struct message *m)
     }
     if (is_absurd(g, m)) {
         LOG(MESSAGE_ABSURD, &g->scope, "kind=%d from=%" PRIu64, (int)m->kind, from);
+        return;
+    }
+    if (survey_receive(g, from, m)) {
         return;
     }
     switch (m->kind) {

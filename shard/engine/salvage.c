@@ -31,12 +31,12 @@
 
 bool salvage_is_mute(const struct group *g)
 {
-    return g->loss_last != 0 && !FAULT_BUG("salvaged-votes");
+    return (g->loss_last != 0 && !FAULT_BUG("salvaged-votes")) || g->survey != NULL;
 }
 
 bool salvage_may_vote(const struct group *g, uint64_t last_index, uint64_t last_term)
 {
-    return !salvage_is_mute(g) || last_term > g->loss_term ||
+    return g->loss_last == 0 || !salvage_is_mute(g) || last_term > g->loss_term ||
            (last_term == g->loss_term && last_index >= g->loss_last);
 }
 

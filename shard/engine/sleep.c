@@ -221,8 +221,8 @@ static bool is_quiet(const struct group *g)
 {
     const struct raft *r = &g->raft;
     return g->o.dormitory != NULL && g->o.dormitory->epoch != 0 && !g->stopped && !g->rebuild.is_on &&
-           g->loss_last == 0 && g->installing == NULL && g->stage == NULL && g->writes == NULL &&
-           r->last_stored == g->last_index && r->commit_index == g->last_index &&
+           g->loss_last == 0 && g->survey == NULL && g->installing == NULL && g->stage == NULL &&
+           g->writes == NULL && r->last_stored == g->last_index && r->commit_index == g->last_index &&
            r->configuration_uncommitted_index == 0 && trail_term(r, g->last_index) == r->current_term;
 }
 

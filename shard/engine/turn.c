@@ -372,6 +372,7 @@ void turn_stop(struct group *g)
     sleep_stop(g);
     scrub_stop(g);
     rebuild_stop(g);
+    survey_stop(g);
     send_drop(g);
     persist_drop(g);
     lose_proposals(g);
@@ -398,6 +399,7 @@ void turn_run(struct task *task)
         store_and_send(g);
     }
     if (!g->stopped) {
+        survey_look(g);
         apply_start(g);
         apply_inherit(g);
         snapshot_take_maybe(g);

@@ -96,7 +96,15 @@ static enum sg_err file_write(void *impl, uint64_t at, struct span data)
     CHECK(at % DISK_SECTOR_BYTES == 0);
     CHECK(data.n % DISK_SECTOR_BYTES == 0);
     CHECK(at + data.n <= f->size);
-    return write_all(f, at, data.p, data.n) ? SG_OK : failed(f, "write");
+    /* From the end: a process that is killed between two steps leaves the first sector as it was. */
+    for (size_t end = data.n; end > 0;) {
+        size_t from = (end - 1) / WRITE_STEP_BYTES * WRITE_STEP_BYTES;
+        if (!write_all(f, at + from, data.p + from, end - from)) {
+            return failed(f, "write");
+        }
+        end = from;
+    }
+    return SG_OK;
 }
 
 /* The system goes on writing to a file that has no name any more, and reports success. The question is not about the

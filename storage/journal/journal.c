@@ -12,10 +12,12 @@
 #include "proto/base/mem.h"
 
 static const uint8_t magic[4] = {'S', 'G', 'J', '1'};
+static const uint8_t end_magic[4] = {'S', 'G', 'J', 'E'};
 
 enum { HEAD_SIZE = 48, SUMMED_SIZE = 40, RECORD_HEAD_SIZE = 4 };
 
-CHECK_STATIC(JOURNAL_RECORD_MAX_BYTES + RECORD_HEAD_SIZE + HEAD_SIZE < JOURNAL_SEGMENT_BYTES / 2,
+CHECK_STATIC(JOURNAL_RECORD_MAX_BYTES + RECORD_HEAD_SIZE + HEAD_SIZE + DISK_SECTOR_BYTES <
+                 JOURNAL_SEGMENT_BYTES / 2,
              "half of a segment has room for any record");
 CHECK_STATIC(JOURNAL_BATCH_MAX_BYTES + PERSIST_SIZE_MAX_BYTES + FRAME_SIZE_MAX_BYTES <
                  (JOURNAL_SEGMENTS_MAX - 1) * (JOURNAL_SEGMENT_BYTES / 2),
@@ -101,7 +103,26 @@ static void block_encode(const struct block *b, struct span records, struct byte
     memset(head + HEAD_SIZE + records.n, 0, size - HEAD_SIZE - records.n);
 }
 
+static void end_mark_append(uint64_t epoch, uint64_t last, struct bytes *out)
+{
+    uint8_t *sector = bytes_extend(out, DISK_SECTOR_BYTES);
+    memset(sector, 0, DISK_SECTOR_BYTES);
+    memcpy(sector, end_magic, sizeof end_magic);
+    be64_put(sector + 8, epoch);
+    be64_put(sector + 16, last);
+    be64_put(sector + SUMMED_SIZE, block_checksum(sector, SPAN_NONE));
+}
+
+static bool end_mark_decode(const uint8_t *sector, uint64_t epoch, uint64_t *last)
+{
+    *last = be64_get(sector + 16);
+    return memcmp(sector, end_magic, sizeof end_magic) == 0 && be64_get(sector + 8) == epoch &&
+           be64_get(sector + SUMMED_SIZE) == block_checksum(sector, SPAN_NONE);
+}
+
 /* --- Writing ---------------------------------------------------------------------------------- */
+
+#define NO_MARK UINT64_MAX
 
 struct journal {
     struct disk *disk;
@@ -112,6 +133,10 @@ struct journal {
     size_t segment;                         /* That is written to, */
     size_t used_bytes;                      /* so far. */
     struct bytes block;
+    bool marks_end;               /* The current write does. */
+    uint64_t mark_at;             /* Where the end mark is on the disk; NO_MARK: nowhere. */
+    _Atomic bool wants_mark;      /* The next write does. */
+    _Atomic uint64_t marked_from; /* See journal_is_marked(); NO_MARK: not yet. */
     _Atomic uint64_t written, released, bytes, flushes, size;
 };
 
@@ -129,6 +154,9 @@ struct journal *journal_new(const struct journal_options *options)
         j->segments_count = JOURNAL_SEGMENTS_MAX;
     }
     j->used_bytes = j->segments_count == 0 ? j->segment_bytes : 0;
+    j->mark_at = NO_MARK;
+    atomic_store(&j->wants_mark, options->has_end_mark);
+    atomic_store(&j->marked_from, NO_MARK);
     atomic_store(&j->size, size);
     return j;
 }
@@ -144,6 +172,23 @@ uint64_t journal_epoch(const struct journal *j)
     return j->epoch;
 }
 
+void journal_mark_end(struct journal *j)
+{
+    atomic_store(&j->wants_mark, true);
+}
+
+bool journal_is_marked(const struct journal *j, uint64_t number)
+{
+    return number >= atomic_load(&j->marked_from);
+}
+
+/* Bytes that a block may take in the current segment. */
+static size_t segment_room(const struct journal *j)
+{
+    size_t taken = j->used_bytes + (j->marks_end ? DISK_SECTOR_BYTES : 0);
+    return taken < j->segment_bytes ? j->segment_bytes - taken : 0;
+}
+
 /* Is nothing in it that the store has not committed? */
 static bool is_free(const struct journal *j, size_t segment)
 {
@@ -154,7 +199,7 @@ static bool is_free(const struct journal *j, size_t segment)
 /* Half of each free segment counts: the rest of one may be too small for the next record. */
 static bool has_room(const struct journal *j, size_t size)
 {
-    size_t room = j->segment_bytes - j->used_bytes;
+    size_t room = segment_room(j);
     if (whole_sectors(HEAD_SIZE + size) <= room) {
         return true;
     }
@@ -185,15 +230,46 @@ static enum sg_err next_segment(struct journal *j)
     return err;
 }
 
+/* Write j->block, which ends with this record, behind what the segment has. The old end mark goes last, so a process
+ * that is killed at any point leaves a valid one. */
+static enum sg_err write_block(struct journal *j, uint64_t last)
+{
+    static const uint8_t zeros[DISK_SECTOR_BYTES];
+    uint64_t at = (uint64_t)j->segment * j->segment_bytes + j->used_bytes;
+    uint64_t old_mark_at = j->mark_at;
+    j->used_bytes += j->block.n;
+    if (j->marks_end) {
+        j->mark_at = at + j->block.n;
+        end_mark_append(j->epoch, last, &j->block);
+    }
+    enum sg_err err = j->disk->ops->write(j->disk->impl, at, span_bytes(&j->block));
+    if (err == SG_OK && old_mark_at != NO_MARK && old_mark_at != at) {
+        err = j->disk->ops->write(j->disk->impl, old_mark_at, span_of(zeros, sizeof zeros));
+    }
+    atomic_fetch_add(&j->bytes, j->block.n);
+    forget(&j->block);
+    return err;
+}
+
 enum sg_err journal_prepare(struct journal *j)
 {
-    return j->segments_count > 0 ? SG_OK : next_segment(j);
+    enum sg_err err = j->segments_count > 0 ? SG_OK : next_segment(j);
+    j->marks_end = atomic_load(&j->wants_mark);
+    if (err != SG_OK || !j->marks_end) {
+        return err;
+    }
+    err = write_block(j, 0); /* The mark alone. */
+    err = err == SG_OK ? j->disk->ops->flush(j->disk->impl) : err;
+    if (err == SG_OK) {
+        atomic_store(&j->marked_from, 0);
+    }
+    return err;
 }
 
 /* As many of the records as fit behind what the segment has. None may. */
 static struct span records_that_fit(const struct journal *j, struct span records, uint32_t *count)
 {
-    size_t room = j->segment_bytes - j->used_bytes;
+    size_t room = segment_room(j);
     struct span left = records;
     struct span record;
     size_t size = 0;
@@ -224,17 +300,13 @@ static enum sg_err write_blocks(struct journal *j, const struct journal_batch *b
             continue;
         }
         block_encode(&block, records, &j->block);
-        uint64_t at = (uint64_t)j->segment * j->segment_bytes + j->used_bytes;
-        err = j->disk->ops->write(j->disk->impl, at, span_bytes(&j->block));
+        *last += block.count;
+        err = write_block(j, *last);
         if (err != SG_OK) {
             return err;
         }
-        j->used_bytes += j->block.n;
-        *last += block.count;
         j->last_of[j->segment] = *last;
         left = span_of(left.p + records.n, left.n - records.n);
-        atomic_fetch_add(&j->bytes, j->block.n);
-        forget(&j->block);
     }
     return SG_OK;
 }
@@ -243,6 +315,7 @@ enum sg_err journal_write(struct journal *j, const struct journal_batch *b, uint
 {
     CHECK(b->count > 0);
     uint64_t released = atomic_load(&j->released); /* The store may commit the rest while we count. */
+    j->marks_end = atomic_load(&j->wants_mark);
     if (!has_room(j, b->bytes.n)) {
         CHECK(released < atomic_load(&j->written)); /* Else nobody could ever make room. */
         return SG_BUSY;
@@ -254,6 +327,9 @@ enum sg_err journal_write(struct journal *j, const struct journal_batch *b, uint
     if (err == SG_OK) {
         atomic_store(&j->written, *last);
         atomic_fetch_add(&j->flushes, 1);
+    }
+    if (err == SG_OK && j->marks_end && !journal_is_marked(j, *last)) {
+        atomic_store(&j->marked_from, *last);
     }
     return err;
 }
@@ -280,6 +356,8 @@ struct journal_figures journal_figures(const struct journal *j)
 struct found {
     struct block *blocks;
     size_t count, cap;
+    uint64_t
+        end; /* The lowest record that an end mark of the wanted epoch names; NO_MARK: there is no mark. */
 };
 
 /* Are they as many as the head says, up to the end, and their numbers numbers? */
@@ -327,16 +405,20 @@ static enum sg_err read_block(struct disk *disk, uint64_t at, struct bytes *data
 }
 
 /* Every block on the disk. What lies within one is its records and begins none. */
-static enum sg_err find_blocks(struct disk *disk, struct found *out)
+static enum sg_err find_blocks(struct disk *disk, uint64_t epoch, struct found *out)
 {
     struct bytes data = BYTES_NONE;
     uint64_t size = disk->ops->size(disk->impl);
     enum sg_err err = SG_OK;
-    *out = (struct found){0};
+    *out = (struct found){.end = NO_MARK};
     for (uint64_t at = 0; err == SG_OK && at + DISK_SECTOR_BYTES <= size;) {
         struct block block = {0};
         bool is_one = false;
         err = read_block(disk, at, &data, &block, &is_one);
+        uint64_t end = 0;
+        if (err == SG_OK && end_mark_decode(data.p, epoch, &end) && end < out->end) {
+            out->end = end;
+        }
         at += is_one ? whole_sectors(HEAD_SIZE + (uint64_t)block.size) : DISK_SECTOR_BYTES;
         if (is_one && out->count == out->cap) {
             out->cap = out->cap == 0 ? 64 : 2 * out->cap;
@@ -403,12 +485,26 @@ static size_t in_order(struct found *f, uint64_t epoch, uint64_t after, uint64_t
     return count;
 }
 
+/* The records behind `after` of the first count blocks. */
+static enum sg_err take_blocks(struct disk *disk, const struct found *f, size_t count, uint64_t after,
+                               journal_take take, void *impl)
+{
+    enum sg_err err = SG_OK;
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        const struct block *b = &f->blocks[i];
+        uint64_t end = b->first + b->count - 1;
+        err = take_block(disk, b, after, take, impl);
+        after = end > after ? end : after;
+    }
+    return err;
+}
+
 enum sg_err journal_read(struct disk *disk, uint64_t epoch, uint64_t after, journal_take take, void *impl,
                          uint64_t *last, char *why, size_t why_size)
 {
     struct found f;
     uint64_t flushed = after;
-    enum sg_err err = find_blocks(disk, &f);
+    enum sg_err err = find_blocks(disk, epoch, &f);
     size_t count = err == SG_OK ? in_order(&f, epoch, after, last, &flushed) : 0;
     if (err == SG_OK && flushed > *last) {
         (void)snprintf(why, why_size, "cannot read journal records %" PRIu64 " to %" PRIu64, *last + 1,
@@ -417,12 +513,22 @@ enum sg_err journal_read(struct disk *disk, uint64_t epoch, uint64_t after, jour
     } else if (err != SG_OK) {
         (void)snprintf(why, why_size, "cannot read the journal");
     }
-    for (size_t i = 0; err == SG_OK && i < count; i++) {
-        const struct block *b = &f.blocks[i];
-        uint64_t end = b->first + b->count - 1;
-        err = take_block(disk, b, after, take, impl);
-        after = end > after ? end : after;
-    }
+    err = err == SG_OK ? take_blocks(disk, &f, count, after, take, impl) : err;
+    mem_free(f.blocks);
+    return err;
+}
+
+enum sg_err journal_read_marked(struct disk *disk, uint64_t epoch, uint64_t after, journal_take take,
+                                void *impl, bool *is_complete)
+{
+    struct found f;
+    uint64_t last = after;
+    uint64_t flushed = after;
+    enum sg_err err = find_blocks(disk, epoch, &f);
+    size_t count = err == SG_OK ? in_order(&f, epoch, after, &last, &flushed) : 0;
+    /* A mark before what is known to be flushed is an old sector, as in a file that was put back. */
+    *is_complete = flushed <= f.end && f.end <= last;
+    err = err == SG_OK ? take_blocks(disk, &f, count, after, take, impl) : err;
     mem_free(f.blocks);
     return err;
 }
@@ -440,7 +546,7 @@ enum sg_err journal_read_first(struct disk *disk, journal_take take, void *impl)
 enum sg_err journal_read_all(struct disk *disk, journal_take take, void *impl)
 {
     struct found f;
-    enum sg_err err = find_blocks(disk, &f);
+    enum sg_err err = find_blocks(disk, 0, &f);
     for (size_t i = 0; err == SG_OK && i < f.count; i++) {
         err = take_block(disk, &f.blocks[i], 0, take, impl);
     }

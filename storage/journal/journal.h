@@ -26,7 +26,15 @@
  * others. Nobody was told of any of it, so what follows the first missing record is cut
  * off. But a block also says up to which number all was flushed when it was written. If a record
  * is missing below such a number, it was there and somebody was told: that is damage, and nothing
- * is cut off. */
+ * is cut off.
+ *
+ * That says nothing about the last write, or about a journal that was cut short or zeroed. So a journal can mark its
+ * end, with a sector that follows each block in the same write and that the next block overwrites:
+ *
+ *   "SGJE"  0(4)  epoch(8)  last(8)  0(16)  checksum(8)
+ *
+ * A completed flush leaves exactly one mark. So a mark that the readable records reach proves that no later flush was
+ * completed. Without such a mark, the last write was torn or acknowledged records are lost. */
 #ifndef STORAGE_JOURNAL_JOURNAL_H
 #define STORAGE_JOURNAL_JOURNAL_H
 
@@ -49,6 +57,7 @@ struct journal_options {
     struct disk *disk;    /* Borrowed. What lies there is not believed any more. */
     uint64_t epoch;       /* Random; not 0. The store must have it before the first write. */
     size_t segment_bytes; /* 0: JOURNAL_SEGMENT_BYTES. Less in tests. */
+    bool has_end_mark;    /* From journal_prepare() on. */
 };
 struct journal *journal_new(const struct journal_options *options);
 void journal_free(struct journal *j);
@@ -58,6 +67,11 @@ uint64_t journal_epoch(const struct journal *j);
 /* Before the store is told of the epoch: a place for the first records, so that a store that knows one
  * always has a journal beside it. Blocks. SG_IO. */
 MUST_USE enum sg_err journal_prepare(struct journal *j);
+
+/* Mark the end from the next write on. Any thread. */
+void journal_mark_end(struct journal *j);
+/* Return whether the end has been marked ever since this record was durable (0: since journal_prepare()). Any thread. */
+bool journal_is_marked(const struct journal *j, uint64_t number);
 
 /* SG_OK: all are durable, and *last is the number of the last one. SG_BUSY: there is no room before
  * the store has committed more; nothing was written. SG_IO: final, and nobody knows what is
@@ -85,6 +99,10 @@ struct journal_record {
 typedef enum sg_err (*journal_take)(void *impl, const struct journal_record *r);
 MUST_USE enum sg_err journal_read(struct disk *disk, uint64_t epoch, uint64_t after, journal_take take,
                                   void *impl, uint64_t *last, char *why, size_t why_size);
+/* Read a journal that marks its end. Take the records behind `after` up to the first missing one, whatever follows it.
+ * *is_complete: they are all that was ever flushed. SG_IO, or what take() answers. */
+MUST_USE enum sg_err journal_read_marked(struct disk *disk, uint64_t epoch, uint64_t after, journal_take take,
+                                         void *impl, bool *is_complete);
 /* Those of the block that the disk begins with, if it does. For tests that watch what is written. */
 MUST_USE enum sg_err journal_read_first(struct disk *disk, journal_take take, void *impl);
 /* Every record that can be read, of any epoch and in no order, for whoever must know at least all

@@ -2,14 +2,18 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "proto/base/fault.h"
 #include "storage/journal/log_change.h"
+#include "proto/base/logger.h"
 
 /* As term and vote in two tables, so that one damaged page or record leaves one of them: a store whose note is lost
  * would pass for one that needs no journal. */
 #define META_JOURNAL "journal"
-#define LOG_JOURNAL "journal" /* The key's first byte is that of no group. */
+#define LOG_JOURNAL "journal"        /* The key's first byte is that of no group. */
+#define META_MARKED "journal-marked" /* The epoch whose journal marks its end. */
+#define NO_EPOCH 0                   /* Of no journal: the last one was replayed for good. */
 
 enum { NOTE_SIZE = 16 };
 
@@ -35,6 +39,21 @@ enum sg_err replay_known(struct kv *kv, struct kv_txn *txn, uint64_t *epoch, uin
         *number = be64_get(note.p + 8);
     }
     return err == SG_NOTFOUND ? first : err;
+}
+
+enum sg_err replay_note_marked(struct kv *kv, struct kv_txn *txn, uint64_t epoch)
+{
+    uint8_t value[8];
+    be64_put(value, epoch);
+    return meta_keep(kv, txn, META_MARKED, span_of(value, sizeof value));
+}
+
+enum sg_err replay_known_marked(struct kv *kv, struct kv_txn *txn, uint64_t *epoch, uint64_t *number)
+{
+    struct span marked;
+    enum sg_err err = replay_known(kv, txn, epoch, number);
+    err = err == SG_OK ? meta_get(kv, txn, META_MARKED, &marked) : err;
+    return err == SG_OK && (marked.n != 8 || be64_get(marked.p) != *epoch) ? SG_NOTFOUND : err;
 }
 
 bool replay_is_note(struct span key, struct span stored)
@@ -93,6 +112,38 @@ enum sg_err replay_into(struct kv *kv, struct kv_txn *txn, struct disk *disk, ui
     return err;
 }
 
+/* Nobody knows which groups the lost records were of. */
+static enum sg_err mark_logs_unverified(struct kv *kv, struct kv_txn *txn)
+{
+    struct bytes groups = BYTES_NONE;
+    enum sg_err err = log_groups(kv, txn, &groups);
+    for (size_t i = 0; err == SG_OK && i < groups.n; i += sizeof(uint64_t)) {
+        uint64_t group;
+        memcpy(&group, groups.p + i, sizeof group);
+        err = log_unverified_put(kv, txn, group);
+    }
+    if (err == SG_OK) {
+        LOG(JOURNAL_INCOMPLETE, NULL, "store=%s groups=%zu", kv->name, groups.n / sizeof(uint64_t));
+    }
+    bytes_release(&groups);
+    return err;
+}
+
+/* The store then forgets the journal, because the next one overwrites it before the store knows the next epoch. */
+static enum sg_err replay_marked(struct replaying *r, struct disk *disk, uint64_t epoch, uint64_t number)
+{
+    bool is_complete = false;
+    enum sg_err err = journal_read_marked(disk, epoch, number, put_again, r, &is_complete);
+    if (err == SG_IO) {
+        (void)snprintf(r->why, r->why_size,
+                       "cannot read the journal, or cannot write its records to the store");
+    }
+    if (err == SG_OK && !is_complete && !FAULT_BUG("journal-loss-ignored")) {
+        err = mark_logs_unverified(r->kv, r->txn);
+    }
+    return err == SG_OK ? replay_note(r->kv, r->txn, NO_EPOCH, 0) : err;
+}
+
 enum sg_err replay(struct kv *kv, struct disk *disk, uint64_t *count, char *why, size_t why_size)
 {
     struct kv_txn *txn = NULL;
@@ -102,8 +153,20 @@ enum sg_err replay(struct kv *kv, struct disk *disk, uint64_t *count, char *why,
     if (err != SG_OK) {
         return err;
     }
-    err = replay_into(kv, txn, disk, count, why, why_size);
-    if (err != SG_OK || *count == 0) {
+    uint64_t epoch = 0;
+    uint64_t number = 0;
+    err = replay_known_marked(kv, txn, &epoch, &number);
+    bool is_marked = err == SG_OK && disk->ops->size(disk->impl) > 0;
+    if (is_marked) {
+        struct replaying r = {.kv = kv, .txn = txn, .why = why, .why_size = why_size};
+        err = replay_marked(&r, disk, epoch, number);
+        *count = r.count;
+    } else if (err == SG_OK || err == SG_NOTFOUND) {
+        err = replay_into(kv, txn, disk, count, why, why_size);
+    } else {
+        (void)snprintf(why, why_size, "cannot read the store's journal position");
+    }
+    if (err != SG_OK || (*count == 0 && !is_marked)) {
         kv_abort(kv, txn);
         return err;
     }

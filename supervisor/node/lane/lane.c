@@ -170,7 +170,8 @@ static void journal_done(struct writer_job *job, enum sg_err err)
     uint64_t epoch = loop_random(l->loop);
     const struct journal_options options = {.disk = l->journal,
                                             .epoch = epoch == 0 ? 1 : epoch,
-                                            .segment_bytes = l->options->journal_segment_bytes};
+                                            .segment_bytes = l->options->journal_segment_bytes,
+                                            .has_end_mark = l->level >= LEVEL_END_MARK};
     if (err == SG_OK) { /* Else the store's commits go on doing it. */
         writer_journal(l->writer, &options);
     }
@@ -181,6 +182,9 @@ void lane_journal_look(struct lane *l)
     if (l->journal != NULL && l->journal_job.run == NULL && l->level >= LEVEL_JOURNAL && !l->leaving) {
         l->journal_job = (struct writer_job){.run = journal_run, .done = journal_done, .size_bytes = 64};
         writer_submit(l->writer, &l->journal_job);
+    }
+    if (l->level >= LEVEL_END_MARK) {
+        writer_mark_journal(l->writer);
     }
 }
 
