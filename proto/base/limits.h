@@ -53,6 +53,7 @@
 #define PERSIST_SIZE_MAX_BYTES (4u << 20) /* Of a turn's entries; the next step's are another job. */
 #define CACHE_SIZE_MAX_BYTES (8u << 20)   /* Recent entries of one group in memory. */
 #define LOG_SIZE_SOFT_BYTES (64u << 20)   /* Behind it a group's log is trimmed however few the entries. */
+#define LOG_SIZE_KEPT_BYTES (512u << 20)  /* The same while it is kept for the receiver of a snapshot. */
 #define RESEND_REJECTIONS 3               /* In a row, of acknowledged entries: the follower has lost them. */
 #define HELD_MESSAGES_MAX 256             /* Of one group, waiting for term and vote to be durable. */
 #define APPEND_PIECES_MAX 8               /* AppendEntries sent for one of libraft's, when it is large. */

@@ -179,6 +179,8 @@ struct peer {
     bool is_new;     /* And never had any. */
     bool distrusted; /* By a person; until it says that it wants our rows. */
     struct snapshot_sender *sender;
+    uint64_t
+        kept_from; /* It was sent a snapshot, and needs the log from this index on; 0: none is kept for it. */
     struct message_beat beat; /* That stands for it, since it has agreed to sleep; epoch 0: none does. */
 };
 

@@ -284,6 +284,7 @@ static bool start(struct group *g, uint64_t node, bool rows_only)
     s->work.run = sender_read;
     s->work.done = sender_read_done;
     p->sender = s;
+    p->kept_from = g->applied; /* The snapshot is of this index or a later one. */
     g->jobs_count++;
     loop_elsewhere(g->o.loop, WORKER_READ, &s->work);
     return true;
@@ -323,10 +324,13 @@ static void delivered(struct snapshot_sender *s)
     g->snapshots_sent++;
     LOG(SNAPSHOT_SENT, &g->scope, "to=%llu index=%llu", (unsigned long long)s->node,
         (unsigned long long)s->head.index);
-    if (s->rows_only) {
+    raft_index match = 0;
+    if (s->rows_only && (raft_match_index(&g->raft, s->node, &match) != 0 || match >= s->head.index)) {
         sender_end(s);
         return;
     }
+    s->rows_only =
+        false; /* Rows ahead of the log replace it, so libraft's wish for a snapshot is met, too. */
     release_spool(s);
     s->goes_on = false;
     /* Stays as a mark that the peer is busy with it. */
@@ -381,6 +385,7 @@ void snapshot_send_heard(struct group *g, struct peer *p)
 void snapshot_send_stop_all(struct group *g)
 {
     for (size_t i = 0; i < g->peers_count; i++) {
+        g->peers[i].kept_from = 0;
         if (g->peers[i].sender != NULL) {
             sender_end(g->peers[i].sender);
         }

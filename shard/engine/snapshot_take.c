@@ -3,6 +3,7 @@
 #include "proto/base/mem.h"
 #include "shard/engine/engine.h"
 #include "shard/engine/trail.h"
+#include "proto/base/fault.h"
 
 struct mark_job {
     struct group_job base;
@@ -17,6 +18,33 @@ struct trim_job {
     uint64_t upto;
     size_t removed;
 };
+
+/* Does the receiver of a snapshot still depend on the log behind it? */
+static bool needs_log(const struct group *g, const struct peer *p)
+{
+    raft_index match = 0;
+    if (raft_match_index(&g->raft, p->node, &match) != 0) {
+        return false;
+    }
+    bool is_there = p->heard_ms + SNAPSHOT_INSTALL_WAIT_MS > loop_now_ms(g->o.loop);
+    return p->sender != NULL || (is_there && match + g->o.inflight_entries < g->applied);
+}
+
+/* Return the first index that receivers of snapshots need, or 0. Without it, one that installs more slowly than the log
+ * is compacted would need one snapshot after another. The log is not kept past its limit, or on a disk that runs full. */
+static uint64_t kept_from(struct group *g)
+{
+    uint64_t from = 0;
+    for (struct peer *p = g->peers; p < g->peers + g->peers_count; p++) {
+        if (p->kept_from != 0 &&
+            (!needs_log(g, p) || g->log_bytes > LOG_SIZE_KEPT_BYTES || FAULT_BUG("log-not-kept") ||
+             g->o.kv->ops->free_bytes(g->o.kv->impl) < 2 * (uint64_t)STORE_FREE_SPACE_MIN_BYTES)) {
+            p->kept_from = 0;
+        }
+        from = p->kept_from != 0 && (from == 0 || p->kept_from < from) ? p->kept_from : from;
+    }
+    return from;
+}
 
 /* The mark repeats the applied row as it is at this place in the queue. */
 static enum sg_err write_mark(struct mark_job *job, struct kv *kv, struct kv_txn *txn)
@@ -65,7 +93,9 @@ bool snapshot_take_event(struct group *g, struct event *e)
     metadata->term = job->mark.term;
     metadata->configuration_index = job->mark.conf_index;
     conf_decode(job->mark.conf, &metadata->configuration);
-    e->raft.snapshot.trailing = (unsigned)job->trailing;
+    uint64_t from = kept_from(g); /* A snapshot may have begun while the mark was with the writer. */
+    uint64_t kept = from != 0 && from <= job->mark.index ? job->mark.index - from + 1 : 0;
+    e->raft.snapshot.trailing = (unsigned)(kept > job->trailing ? kept : job->trailing);
     return true;
 }
 
@@ -109,7 +139,7 @@ void snapshot_take_maybe(struct group *g)
         trailing = g->o.inflight_entries;
     }
     if (trailing == 0 || g->rebuild.is_on || g->marking != NULL || g->installing != NULL ||
-        g->raft.snapshot.installing || raft_commit_index(&g->raft) < g->applied) {
+        g->raft.snapshot.installing || raft_commit_index(&g->raft) < g->applied || kept_from(g) != 0) {
         return;
     }
     struct mark_job *job = mem_zalloc(1, sizeof(*job));
