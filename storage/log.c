@@ -18,6 +18,7 @@
 #include <string.h>
 
 #include "proto/base/limits.h"
+#include "proto/base/logger.h"
 
 #define ENTRY_KEY_SIZE 16
 #define ENTRY_HEAD_SIZE 9
@@ -275,10 +276,49 @@ enum sg_err log_hard_state_put(struct kv *kv, struct kv_txn *txn, uint64_t group
     return err == SG_OK ? kv_put(kv, txn, KV_LOG, copy_key(key, group), span_of(value, sizeof(value))) : err;
 }
 
+/* Both records are written and removed in one transaction, so a sound copy is as new as the record was. */
+static enum sg_err repair_from_copy(struct kv *kv, struct kv_txn *txn, struct span key, struct span copy)
+{
+    if (key.n != 8 || copy.n != HARD_STATE_SIZE) {
+        return SG_OK;
+    }
+    uint64_t group = be64_get(key.p) & ~HARD_STATE_COPY;
+    uint8_t value[HARD_STATE_SIZE];
+    memcpy(value, copy.p, sizeof(value));
+    struct log_hard_state stored;
+    enum sg_err err = log_hard_state_get(kv, txn, group, &stored);
+    if (err != SG_CORRUPT) {
+        return err == SG_NOTFOUND ? SG_OK : err;
+    }
+    const struct log_scope scope = {.group = (uint32_t)group, .has_group = 1};
+    LOG(REPLICA_VOTE_REPAIRED, &scope, "store=%s", kv->name);
+    uint8_t buffer[META_KEY_SIZE];
+    return kv_put(kv, txn, KV_META, meta_key(buffer, 'h', group), span_of(value, sizeof(value)));
+}
+
+/* Walk the copies, because a record with a damaged key is not found under its group. */
+static enum sg_err repair_from_copies(struct kv *kv, struct kv_txn *txn)
+{
+    static const uint8_t prefix[1] = {HARD_STATE_COPY >> 56};
+    struct kv_cursor c;
+    enum sg_err err;
+    kv_cursor_init(&c, kv, txn, KV_LOG, span_of(prefix, sizeof(prefix)));
+    while ((err = kv_next(&c)) == SG_OK || (err == SG_CORRUPT && c.key.n > 0)) {
+        err = err == SG_OK ? repair_from_copy(kv, txn, c.key, c.value) : SG_OK;
+        if (err != SG_OK) {
+            break;
+        }
+    }
+    kv_cursor_release(&c);
+    return err == SG_NOTFOUND || err == SG_CORRUPT ? SG_OK
+                                                   : err; /* Whoever opens a group reports its damage. */
+}
+
 enum sg_err log_hard_states_keep(struct kv *kv, struct kv_txn *txn)
 {
     struct bytes groups = BYTES_NONE;
-    enum sg_err err = log_groups(kv, txn, &groups);
+    enum sg_err err = repair_from_copies(kv, txn);
+    err = err == SG_OK ? log_groups(kv, txn, &groups) : err;
     for (size_t i = 0; err == SG_OK && i < groups.n; i += sizeof(uint64_t)) {
         uint8_t key[META_KEY_SIZE];
         uint64_t group;

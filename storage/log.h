@@ -71,8 +71,8 @@ MUST_USE enum sg_err log_hard_state_get(struct kv *kv, struct kv_txn *txn, uint6
                                         struct log_hard_state *out);
 MUST_USE enum sg_err log_hard_state_put(struct kv *kv, struct kv_txn *txn, uint64_t group,
                                         struct log_hard_state hs);
-/* Term and vote stand in two tables, so that no damaged page takes both (remains.h). Write
- * again what a program has left out that knew but one. */
+/* Term and vote stand in two tables, so that no damaged page takes both (remains.h). Rewrite
+ * whichever of the two is damaged or missing from the other one. Call before any group is opened. */
 MUST_USE enum sg_err log_hard_states_keep(struct kv *kv, struct kv_txn *txn);
 /* SG_NOTFOUND: no mark yet. */
 MUST_USE enum sg_err log_mark_get(struct kv *kv, struct kv_txn *txn, uint64_t group, struct log_mark *out);
