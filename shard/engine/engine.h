@@ -393,9 +393,13 @@ void send_drop(struct group *g);
 void sleep_step(struct group *g, const struct raft_event *e);
 /* Behind a leader's TIMEOUT, and so behind its heartbeats: if there is nothing to do, all replicas are to sleep. */
 void sleep_order(struct group *g);
+/* Behind a TIMEOUT: a follower that cannot campaign wakes the leader under which it slept, or it would stay without one. */
+void sleep_call_leader(struct group *g);
 void sleep_receive(struct group *g, uint64_t from, const struct message_sleep *m);
 /* A group that sleeps wakes, if it has a reason. */
 void sleep_look(struct group *g);
+/* Is the connection to this node known to be down? false where no lane tells. */
+bool sleep_is_unlinked(const struct group *g, uint64_t node);
 /* Is this node connected to those of all other voters? false also where no lane tells. */
 bool sleep_are_voters_linked(const struct group *g);
 /* Of a leader: does a living replica owe an answer to the heartbeat of that time, or to the order to sleep? */

@@ -216,7 +216,9 @@ static bool can_do_without(struct group *g, uint64_t node)
         const struct peer *peer = server->id == g->o.node ? NULL : group_peer(g, server->id);
         bool has_answered =
             server->id == g->o.node || (was_asked && peer != NULL && peer->read_round >= p->round);
-        sound += server->role == RAFT_VOTER && server->id != node && has_answered && is_sound(g, server->id);
+        bool has_died = sleep_is_unlinked(g, server->id) && !FAULT_BUG("dead-voter-counted");
+        sound += server->role == RAFT_VOTER && server->id != node && has_answered && !has_died &&
+                 is_sound(g, server->id);
     }
     if (sound > (voters_count(g) - 1) / 2) {
         return true;

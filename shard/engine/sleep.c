@@ -13,7 +13,8 @@
  *   so no more: then it steps down, or brings who has come back up to date, as any leader does.
  * - Any step of libraft wakes a replica. A follower tells its leader, unless that one woke it: else it would miss the
  *   heartbeats of a leader that is well, and depose it. One that is awake goes on sending until the others are, too: a
- *   leader its heartbeats, a follower without a leader its pre-votes. So no group sleeps on for a message that is lost.
+ *   leader its heartbeats, a follower without a leader its pre-votes, and a learner, which has none, the word that it woke.
+ *   So no group sleeps on for a message that is lost.
  * - A replica that stops can send nothing. Its lane begins another epoch, which ends every sleep that relied on the last.
  * - Behind all of that, no sleep lasts longer than SLEEP_MAX_MS, or three times that on a follower. */
 #include "shard/engine/sleep.h"
@@ -221,9 +222,10 @@ static bool is_quiet(const struct group *g)
 {
     const struct raft *r = &g->raft;
     return g->o.dormitory != NULL && g->o.dormitory->epoch != 0 && !g->stopped && !g->rebuild.is_on &&
-           g->loss_last == 0 && g->survey == NULL && g->installing == NULL && g->stage == NULL &&
-           g->writes == NULL && r->last_stored == g->last_index && r->commit_index == g->last_index &&
-           r->configuration_uncommitted_index == 0 && trail_term(r, g->last_index) == r->current_term;
+           g->loss_last == 0 && g->installing == NULL && g->stage == NULL && g->writes == NULL &&
+           r->last_stored == g->last_index && r->commit_index == g->last_index &&
+           r->configuration_uncommitted_index == 0 && trail_term(r, g->last_index) == r->current_term &&
+           g->survey == NULL;
 }
 
 static bool is_absent(const struct group *g, uint64_t node)
@@ -239,6 +241,11 @@ static bool answers_and_lags(struct group *g, const struct peer *p)
     return (g->o.dormitory->linked & bit_of(p->node)) != 0 && p->heard_ms != 0 &&
            p->heard_ms + g->o.election_timeout_ms > loop_now_ms(g->o.loop) &&
            raft_match_index(&g->raft, p->node, &match) == 0 && match < g->last_index;
+}
+
+bool sleep_is_unlinked(const struct group *g, uint64_t node)
+{
+    return g->o.dormitory != NULL && node != g->o.node && (g->o.dormitory->linked & bit_of(node)) == 0;
 }
 
 bool sleep_are_voters_linked(const struct group *g)
@@ -335,6 +342,14 @@ void sleep_order(struct group *g)
         if (conf->servers[i].id != g->o.node && !is_absent(g, conf->servers[i].id)) {
             send(g, conf->servers[i].id, SLEEP_ORDER, g->sleep.round);
         }
+    }
+}
+
+void sleep_call_leader(struct group *g)
+{
+    if (g->raft.state == RAFT_FOLLOWER && role_leader(g) == 0 && g->sleep.leader != 0 &&
+        !FAULT_BUG("learner-wakes-nobody")) {
+        send(g, g->sleep.leader, SLEEP_WAKE, 0);
     }
 }
 

@@ -287,6 +287,7 @@ static uint64_t step_what_is_due(struct group *g)
         struct event e = {.raft.type = RAFT_TIMEOUT};
         (void)turn_step(g, &e);
         sleep_order(g);
+        sleep_call_leader(g);
     }
     return installed;
 }
