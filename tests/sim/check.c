@@ -80,6 +80,9 @@ static void tail_look(struct sim_host *h, unsigned number, struct group *g, stru
             truth_matches(h, number, i, &f);
             conf_appended(h, number, g, i, &f);
         }
+        if (f.conf != 0) {
+            check_changed_unaware(h, g);
+        }
     }
     r->last_index = g->last_index;
     r->last_term = last_term;

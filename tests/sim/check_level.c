@@ -99,19 +99,20 @@ bool check_holds(struct sim *s, struct sim_host *h, unsigned number)
     return best == NULL;
 }
 
-/* A leader that has asked the others whether it can do without a voter removes it at its next look. A node that dies between
- * its answer and that look may be one of the last two. */
-bool check_is_voter_leaving(struct sim *s)
+/* A leader cannot know of a death before the connection breaks. If it removes a voter meanwhile, the dead node may be one
+ * of the last two. */
+void check_changed_unaware(struct sim_host *h, const struct group *g)
 {
-    for (unsigned i = 0; i < s->plan.nodes; i++) {
-        for (unsigned number = 0; number < SIM_GROUPS_MAX; number = check_next(s, number)) {
-            const struct group *g = check_group(&s->hosts[i], number);
-            if (g != NULL && g->raft.state == RAFT_LEADER && g->removal.node != 0) {
-                return true;
-            }
-        }
+    struct sim *s = h->sim;
+    if (s->away != NULL && g->raft.state == RAFT_LEADER &&
+        node_lane_of(h->node, g->o.id)->linked[s->away->index]) {
+        s->away_seemed_alive = true;
     }
-    return false;
+}
+
+bool check_level_without_away(struct sim *s, char *why, size_t why_size)
+{
+    return (s->away_seemed_alive && !check_can_do_without(s, s->away)) || check_level(s, why, why_size);
 }
 
 bool check_can_do_without(struct sim *s, const struct sim_host *h)

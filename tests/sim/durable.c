@@ -27,6 +27,7 @@ struct durable {
     struct mem_disk *disk;
     struct disk journal, seam; /* What the node has is the second one. */
     uint64_t free_us;          /* The journal's thread is busy until then. */
+    uint64_t last_at;          /* Of the newest block. */
     struct mem_disk *scratch;  /* For one block, to read its records. */
     struct disk scratch_seam;
     struct bytes *written; /* Blocks whose flush was not answered yet. */
@@ -91,6 +92,7 @@ static enum sg_err seam_write(void *impl, uint64_t at, struct span data)
         memset(d->written + d->written_count, 0, (d->written_cap - d->written_count) * sizeof(*d->written));
     }
     copy(&d->written[d->written_count++], data);
+    d->last_at = data.p[0] != 0 ? at : d->last_at;
     return l->durable->journal.ops->write(l->durable->journal.impl, at, data);
 }
 
@@ -214,13 +216,112 @@ static bool keep_sector(void *impl)
     return sim_below(impl, 2) == 0;
 }
 
+static bool keep_all(void *impl)
+{
+    (void)impl;
+    return true;
+}
+
+/* A write that is torn in the middle looks like damage, and its node then waits for every other voter. So it counts as
+ * the one damaged disk of a run in which another machine may never come back. */
+static bool may_tear(struct sim_host *h)
+{
+    struct sim *s = h->sim;
+    if (s->away != NULL) {
+        return h == s->away;
+    }
+    return !(s->plan.wipe || s->plan.rot) || h == faults_victim(s);
+}
+
 /* What was not answered may be there or not, sector by sector, when power fails; else all of it. */
 void durable_crash(struct sim_lane *l, bool power)
 {
-    if (power) {
-        mem_disk_crash(l->durable->disk, keep_sector, l->host->sim);
+    struct durable *d = l->durable;
+    struct sim *s = l->host->sim;
+    if (power && may_tear(l->host)) {
+        mem_disk_crash(d->disk, keep_sector, s);
+    } else if (power) {
+        mem_disk_crash(d->disk, s->plan.journal && keep_sector(s) ? keep_all : NULL, NULL);
     }
-    l->durable->written_count = 0;
+    d->written_count = 0;
+}
+
+static bool marks_end(struct sim_lane *l, uint64_t *epoch, uint64_t *number)
+{
+    struct kv *kv;
+    struct kv_txn *txn = durable_view(l, &kv);
+    return replay_known_marked(kv, txn, epoch, number) == SG_OK;
+}
+
+/* Keep the first bytes, and make the file this long with zeros. */
+static void keep_only(struct sim_lane *l, uint64_t kept, uint64_t size)
+{
+    struct disk *disk = &l->durable->journal;
+    uint8_t *data = mem_alloc((size_t)kept + 1);
+    CHECK(disk->ops->read(disk->impl, 0, data, (size_t)kept) == SG_OK);
+    durable_wipe(l);
+    durable_renew(l);
+    CHECK(disk->ops->grow(disk->impl, size) == SG_OK);
+    CHECK(disk->ops->write(disk->impl, 0, span_of(data, (size_t)kept)) == SG_OK);
+    mem_free(data);
+}
+
+void durable_rot(struct sim_lane *l)
+{
+    static const uint8_t zeros[DISK_SECTOR_BYTES];
+    static const char *const kinds[] = {"gets a flipped bit", "gets a zeroed sector", "is cut", "is zeroed"};
+    struct durable *d = l->durable;
+    struct sim *s = l->host->sim;
+    uint64_t epoch = 0;
+    uint64_t number = 0;
+    uint64_t size = mem_disk_size(d->disk);
+    if (!s->plan.journal || !marks_end(l, &epoch, &number) || d->last_at >= size) {
+        return;
+    }
+    uint64_t kind = sim_below(s, 4);
+    uint64_t back = sim_skewed(s, 0, 20) * DISK_SECTOR_BYTES;
+    uint64_t at = d->last_at > back ? d->last_at - back : 0;
+    durable_renew(l);
+    if (kind == 0) {
+        mem_disk_flip_bit(d->disk, at + sim_below(s, 70), (unsigned)sim_below(s, 8));
+    } else if (kind == 1) {
+        CHECK(d->journal.ops->write(d->journal.impl, at, span_of(zeros, sizeof zeros)) == SG_OK);
+    } else if (kind == 2) {
+        keep_only(l, at, at > 0 ? at : DISK_SECTOR_BYTES);
+    } else {
+        keep_only(l, 0, size);
+    }
+    CHECK(d->journal.ops->flush(d->journal.impl) == SG_OK);
+    mem_disk_settle(d->disk);
+    l->host->journal_rotted = true;
+    s->stats.rots++;
+    sim_trace_words(s, l->host, "the journal of lane # $", kinds[kind], "", l->number, 0);
+}
+
+static enum sg_err skip(void *impl, const struct journal_record *r)
+{
+    (void)impl;
+    (void)r;
+    return SG_OK;
+}
+
+bool durable_is_unverified(struct sim_lane *l)
+{
+    struct durable *d = l->durable;
+    struct kv *kv;
+    struct kv_cursor c;
+    uint64_t epoch = 0;
+    uint64_t number = 0;
+    bool is_complete = true;
+    if (!l->host->up && marks_end(l, &epoch, &number)) {
+        durable_renew(l);
+        CHECK(journal_read_marked(&d->journal, epoch, number, skip, NULL, &is_complete) == SG_OK);
+    }
+    struct kv_txn *txn = durable_view(l, &kv);
+    kv_cursor_init(&c, kv, txn, KV_META, span_str("u"));
+    bool has_marker = kv_next(&c) != SG_NOTFOUND;
+    kv_cursor_release(&c);
+    return has_marker || !is_complete;
 }
 
 void durable_wipe(struct sim_lane *l)

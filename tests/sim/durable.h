@@ -18,6 +18,10 @@ void durable_start(struct sim_lane *l, struct work *w);
 /* The process is gone, and perhaps its power. */
 void durable_crash(struct sim_lane *l, bool power);
 void durable_wipe(struct sim_lane *l);
+/* Of a host that is down: cut, zero or damage the journal, if it marks its end. */
+void durable_rot(struct sim_lane *l);
+/* Return whether a log of this lane is unverified, or will be when its host starts. */
+bool durable_is_unverified(struct sim_lane *l);
 /* What the next process would find after a crash now. Nothing of it is to be ended. */
 struct kv_txn *durable_view(struct sim_lane *l, struct kv **kv);
 

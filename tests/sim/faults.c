@@ -13,7 +13,7 @@ static struct sim_host *any_host(struct sim *s)
 
 /* The one machine that loses data: whoever lost some must be able to rely on
  * the others, or nobody could bring anything back. */
-static struct sim_host *victim(struct sim *s)
+struct sim_host *faults_victim(struct sim *s)
 {
     return &s->hosts[s->plan.seed % s->plan.nodes];
 }
@@ -321,7 +321,7 @@ static void fill_one(void *arg)
 static void rot_one(void *arg)
 {
     struct sim *s = arg;
-    struct sim_host *h = victim(s);
+    struct sim_host *h = faults_victim(s);
     struct mem_kv *disk = any_lane(h)->disk;
     enum kv_table table = (enum kv_table)sim_below(s, KV_TABLES);
     size_t records = mem_kv_count(disk, table);
@@ -336,6 +336,40 @@ static void rot_one(void *arg)
     if (sim_below(s, 3) > 0) {
         (void)sim_at(s, NULL, sim_gap_us(s, 5000), rot_one, s);
     }
+}
+
+static void rot_journal_now(void *arg)
+{
+    struct sim *s = arg;
+    struct sim_host *h = faults_victim(s);
+    if (s->calm) {
+        return;
+    }
+    bool is_alone = sim_below(s, 3) == 0;
+    for (unsigned i = 0; i < s->plan.nodes; i++) {
+        if (!is_alone || &s->hosts[i] == h) {
+            host_kill(&s->hosts[i]);
+        }
+    }
+    durable_rot(any_lane(h));
+}
+
+/* A node falls behind first, so that entries are committed with the victim's help. Often all then die together, and come
+ * back in any order. */
+static void rot_journal(void *arg)
+{
+    struct sim *s = arg;
+    struct sim_host *behind = any_host(s);
+    if (!goes_on(s, s->plan.journal_rot_every_ms, rot_journal)) {
+        return;
+    }
+    uint64_t for_us = 1000 * sim_skewed(s, 100, 2000);
+    for (unsigned i = 0; behind != faults_victim(s) && i < s->plan.nodes; i++) {
+        if (i != behind->index) {
+            part(s, i, behind->index, for_us);
+        }
+    }
+    (void)sim_at(s, NULL, for_us, rot_journal_now, s);
 }
 
 /* The machine comes back with an empty disk: it must never vote again. */
@@ -353,7 +387,7 @@ void faults_wipe(struct sim_host *h)
 static void wipe_one(void *arg)
 {
     struct sim *s = arg;
-    struct sim_host *h = victim(s);
+    struct sim_host *h = faults_victim(s);
     if (!s->calm) {
         faults_wipe(h);
     }
@@ -518,6 +552,20 @@ void faults_start(struct sim *s)
         (void)sim_at(s, NULL, 3000000 + sim_below(s, 500 * p->storm_ms), lights_out, s);
     }
     begin(s, p->wipe ? p->storm_ms / 2 : 0, wipe_one);
+    begin(s, p->journal_rot_every_ms, rot_journal);
+}
+
+/* An unverified log waits for every other voter. */
+static bool is_awaited(struct sim *s, const struct sim_host *h)
+{
+    for (unsigned i = 0; i < s->plan.nodes; i++) {
+        for (unsigned k = 0; i != h->index && k < s->hosts[i].lanes_count; k++) {
+            if (durable_is_unverified(&s->hosts[i].lanes[k])) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 /* Who is down when the storm ends stays so, if every group can do without it. */
@@ -525,12 +573,12 @@ static struct sim_host *choose_away(struct sim *s)
 {
     unsigned first = (unsigned)sim_below(s, s->plan.nodes);
     struct sim_host *any = NULL;
-    if (!s->plan.stays_away || s->plan.rot || s->plan.wipe || check_is_voter_leaving(s)) {
+    if (!s->plan.stays_away || s->plan.rot || s->plan.wipe) {
         return NULL;
     }
     for (unsigned i = 0; i < s->plan.nodes; i++) {
         struct sim_host *h = &s->hosts[(first + i) % s->plan.nodes];
-        if (check_can_do_without(s, h) && (any == NULL || (any->up && !h->up))) {
+        if (check_can_do_without(s, h) && !is_awaited(s, h) && (any == NULL || (any->up && !h->up))) {
             any = h;
         }
     }

@@ -160,6 +160,7 @@ static const struct key keys[] = {
     KEY(balanced, KEY_BOOL),
     KEY(strict, KEY_BOOL),
     KEY(journal, KEY_BOOL),
+    KEY(journal_rot_every_ms, KEY_U64),
 };
 
 /* --- Drawing ---------------------------------------------------------------------------- */
@@ -349,11 +350,23 @@ static void draw_own_lanes(struct sim_plan *p, uint64_t seed)
     }
 }
 
+/* And of damaged journals, in another one. They go together with moves, joining nodes and upgrades. */
+static void draw_journal_rot(struct sim_plan *p, uint64_t seed)
+{
+    struct draw d = {.rng = seed * 0xc2b2ae3d27d4eb4full + 1};
+    if (seed > 100 && seed % 8 == 3 && p->journal) {
+        p->journal_rot_every_ms = between(&d, 2000, 15000);
+    }
+}
+
 /* What does not go together, drawn or written. */
 static void reconcile(struct sim_plan *p)
 {
     if (p->step_members != 0 && p->step_members < p->accept_max / 100) {
         p->step_members = (unsigned)(p->accept_max / 100); /* All is sealed in the time that the calm has. */
+    }
+    if (p->lanes <= SIM_LANES_MAX && p->lanes + p->own_lanes > SIM_LANES_MAX) {
+        p->own_lanes = SIM_LANES_MAX - p->lanes; /* A scenario has set more shared lanes than were drawn. */
     }
     if (p->joiners > 0) { /* At any time some nodes are none, or are refused, as they should be. */
         p->rot = p->wipe = false;
@@ -461,6 +474,7 @@ void plan_draw(struct sim_plan *p, uint64_t seed)
     p->patience_ms = (unsigned)sometimes(&d, 30, between(&d, 1, 300));
     draw_inbound(p, seed);
     draw_own_lanes(p, seed);
+    draw_journal_rot(p, seed);
     reconcile(p);
 }
 

@@ -111,8 +111,9 @@ struct sim_plan {
     bool keys;                         /* Accounts and names are encrypted; */
     unsigned keyless;                  /* this node (from 1) has no key in the storm, */
     uint64_t rotate_every_ms;          /* and there are new ones. */
-    uint64_t class_every_ms; /* A bank gets another server: its renames become atomic, or no more. */
-    bool journal;            /* Each lane has one before its store. */
+    uint64_t class_every_ms;       /* A bank gets another server: its renames become atomic, or no more. */
+    bool journal;                  /* Each lane has one before its store. */
+    uint64_t journal_rot_every_ms; /* One machine's journal is cut, zeroed or damaged while it is down. */
     uint64_t day_ms; /* So short is a day of `retention`, and what was sent goes; 0: as long as ever. */
     /* Companies (company.c). */
     uint64_t intake_every_ms;    /* One hands in a NACHA file, at two nodes. */

@@ -39,6 +39,7 @@ void reversals_make(struct sim *s, struct promise *p)
     p->transfer.entry_description = span_str(is_retry ? "RETRY PYMT" : "REVERSAL");
     p->transfer.effective_date = DAY_NONE;
     p->transfer.hold = false;
+    p->transfer.trace_sequence = 0; /* The original's trace number stays its own. */
     p->transfer.metadata = SPAN_NONE;
     p->transfer.after_prenote = SPAN_NONE;
     if (is_retry) {

@@ -320,7 +320,7 @@ void sim_run(struct sim *s, const struct sim_plan *plan, bool verbose)
     levels_heal(s);
     keys_heal(s);
     if (s->away != NULL) {
-        wait_for(s, check_level);
+        wait_for(s, check_level_without_away);
         faults_return(s);
     }
     moves_restore(s);

@@ -148,6 +148,7 @@ struct sim_host {
     uint64_t looked_at[SIM_SHARDS_MAX]; /* Applied index of each shard when its rows were checked last. */
     unsigned rotted;                    /* Records damaged. */
     struct rotten rotten[SIM_GROUPS_MAX];
+    bool journal_rotted;     /* It has forgotten some of what it acknowledged. */
     bool log_rotted;         /* Entries that it acknowledged may be missing. */
     struct sim_event **held; /* Events that came up while paused. */
     size_t held_count, held_cap;
@@ -382,6 +383,8 @@ void pace_look(struct sim_host *h);
 /* --- faults.c ------------------------------------------------------------------------------------ */
 
 void faults_start(struct sim *s);
+/* The one machine that loses data. */
+struct sim_host *faults_victim(struct sim *s);
 /* Its directory is empty from now on; it is down. */
 void faults_wipe(struct sim_host *h);
 /* Everything works again; one node may stay away until faults_return(). */
@@ -454,7 +457,10 @@ bool check_is_excused(struct sim_host *h, unsigned number);
 bool check_holds(struct sim *s, struct sim_host *h, unsigned number);
 /* Had every group a quorum without this host, with each set of voters it ever had? */
 bool check_can_do_without(struct sim *s, const struct sim_host *h);
-bool check_is_voter_leaving(struct sim *s);
+/* A configuration has just been appended to this replica's log. */
+void check_changed_unaware(struct sim_host *h, const struct group *g);
+/* As check_level(), unless a leader came to depend on the node that stays away before it could know of its death. */
+bool check_level_without_away(struct sim *s, char *why, size_t why_size);
 
 /* --- totals.c -------------------------------------------------------------------------------------- */
 
@@ -560,6 +566,7 @@ struct sim {
     struct sim_host *running;      /* Whose event it is; NULL: the world's. */
     struct sim_lane *running_lane; /* And on which loop; NULL: none. */
     struct sim_host *away;         /* Stays away though all is calm. */
+    bool away_seemed_alive;        /* To a leader that changed its voters. */
     uint64_t second, second_events;
     uint64_t dark_until_us; /* Nobody starts before. */
     uint64_t steered_us;    /* A node was drained in the calm. */

@@ -139,7 +139,7 @@ static bool is_durable(struct sim_host *h, unsigned number, uint64_t index, uint
     enum sg_err err;
     bool durable = false;
 
-    if (h->lost || h->rotted > 0 || h->log_rotted) {
+    if (h->lost || h->rotted > 0 || h->log_rotted || h->journal_rotted) {
         return true; /* It was when it said so. */
     }
     txn = durable_view(host_lane_of(h, check_group_id(number)), &kv);
