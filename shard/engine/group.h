@@ -186,6 +186,10 @@ MUST_USE enum sg_err group_open(const struct group_options *options, struct grou
  * order, from a term long gone. m is borrowed. */
 void group_receive(struct group *g, uint64_t from, const struct message *m);
 
+/* A message of a group that does not run on this node. If kv has nothing of the group either, say so to a replica that
+ * is verifying its log. */
+void group_receive_absent(struct kv *kv, struct transport *transport, uint64_t from, const struct message *m);
+
 /* A command on its way through the log. Caller-allocated; the caller's again in
  * done(), which is called exactly once, never before group_propose() returns. */
 struct proposal {

@@ -23,7 +23,7 @@ CHECK_STATIC(NODES_MAX <= 32, "a set of nodes has a bit for each");
 /* The end of a log, and the configuration there. */
 struct tail {
     uint64_t term, index;
-    uint32_t voters, learners;
+    uint32_t voters, learners; /* A voter on its way out is in both. */
 };
 
 struct survey {
@@ -35,6 +35,7 @@ struct survey {
     uint64_t round;    /* Random, so that an answer is newer than its question; 0: no round is under way. */
     bool is_second_round;
     uint32_t answered;            /* In this round. */
+    uint32_t absent;              /* Said in this round that they have no replica. */
     uint64_t term;                /* The highest in any answer. */
     struct tail tails[NODES_MAX]; /* The newest that each node reported in either round. */
     bool has_floor;
@@ -66,11 +67,12 @@ static struct tail own_tail(const struct group *g)
 {
     const struct raft *r = &g->raft;
     bool is_changing = r->configuration_uncommitted_index > g->commit;
+    uint32_t voters = nodes_of(&r->configuration, true);
+    uint32_t leaving = is_changing ? nodes_of(&r->configuration_committed, true) & ~voters : 0;
     return (struct tail){.term = trail_term(r, g->last_index),
                          .index = g->last_index,
-                         .voters = nodes_of(&r->configuration, true) |
-                                   (is_changing ? nodes_of(&r->configuration_committed, true) : 0),
-                         .learners = nodes_of(&r->configuration, false)};
+                         .voters = voters | leaving,
+                         .learners = nodes_of(&r->configuration, false) | leaving};
 }
 
 static void send_tail(struct group *g, uint64_t to, enum compare_kind kind, uint64_t round)
@@ -97,6 +99,7 @@ static struct tail newest_tail(const struct survey *s)
     for (const struct tail *t = s->tails; t < s->tails + NODES_MAX; t++) {
         if (t->term == newest.term && t->index == newest.index) {
             newest.voters &= t->voters;
+            newest.learners &= t->learners;
         } else if (reaches(t->term, t->index, &newest)) {
             newest = *t;
         }
@@ -110,6 +113,13 @@ static uint32_t needed_nodes(const struct survey *s)
     struct tail newest = newest_tail(s);
     uint32_t learners = __builtin_popcount(newest.voters) <= 2 ? newest.learners : 0;
     return (newest.voters | learners) & ~bit_of(s->g->o.node);
+}
+
+/* A learner without a replica has not begun yet, and only a leader can invite it. A voter on its way out without one
+ * has left. Any other voter without one proves nothing: the group may have moved on to unknown nodes. */
+static uint32_t missing_nodes(const struct survey *s)
+{
+    return needed_nodes(s) & ~s->answered & ~(s->absent & newest_tail(s).learners);
 }
 
 static void ask(struct survey *s, uint32_t nodes)
@@ -129,13 +139,14 @@ static void begin_round(struct survey *s, bool is_second)
     s->round = loop_random(s->g->o.loop) | 1;
     s->is_second_round = is_second;
     s->answered = 0;
+    s->absent = 0;
     ask(s, needed_nodes(s) | s->contacts);
 }
 
 static void warn_of_missing(struct survey *s)
 {
     struct group *g = s->g;
-    uint32_t missing = needed_nodes(s) & ~s->answered;
+    uint32_t missing = missing_nodes(s);
     if (!s->has_warned && !s->has_floor && missing != 0 &&
         loop_now_ms(g->o.loop) - s->began_ms >= g->o.election_timeout_ms + g->o.patience_ms) {
         s->has_warned = true;
@@ -208,10 +219,11 @@ static void recv_answer(struct survey *s, uint64_t from, const struct message_co
         s->tails[from - 1] = (struct tail){m->index_term, m->index, m->voters, m->learners};
     }
     s->term = m->term > s->term ? m->term : s->term;
-    s->answered |= bit_of(from);
+    s->answered |= m->is_new ? 0 : bit_of(from);
+    s->absent |= m->is_new ? bit_of(from) : 0;
     uint32_t needed = needed_nodes(s);
     if (needed == 0 ||
-        (needed & ~s->answered) != 0) { /* None is needed while nobody knows a configuration. */
+        missing_nodes(s) != 0) { /* None is needed while nobody knows a configuration. */
         ask(s, needed & ~needed_before & ~s->answered);
     } else if (!s->is_second_round) {
         begin_round(s, true);
@@ -244,6 +256,22 @@ bool survey_receive(struct group *g, uint64_t from, const struct message *m)
         ask(s, s->round != 0 ? bit_of(from) & ~s->answered : 0);
     }
     return is_question || is_answer || (s != NULL && !s->has_floor);
+}
+
+void group_receive_absent(struct kv *kv, struct transport *transport, uint64_t from, const struct message *m)
+{
+    struct log_hard_state hard_state;
+    struct kv_txn *txn;
+    if (m->kind != MESSAGE_COMPARE || m->compare.kind != COMPARE_TAIL_QUESTION || kv_begin(kv, false, &txn) != SG_OK) {
+        return; /* A question is repeated. */
+    }
+    bool is_absent = log_hard_state_get(kv, txn, m->group, &hard_state) == SG_NOTFOUND;
+    kv_abort(kv, txn);
+    if (is_absent) {
+        struct message answer = {.kind = MESSAGE_COMPARE, .group = m->group};
+        answer.compare = (struct message_compare){.kind = COMPARE_TAIL_ANSWER, .state = m->compare.state, .is_new = true};
+        transport_send(transport, from, &answer);
+    }
 }
 
 bool survey_may_vote(const struct group *g, uint64_t last_index, uint64_t last_term)

@@ -60,7 +60,9 @@ static void message_look(struct sim_host *h, uint64_t to, const struct message *
         says_durable(h, m->group, m->timeout_now.term, 0, 0);
         break;
     case MESSAGE_COMPARE:
-        says_durable(h, m->group, m->compare.term, 0, 0);
+        if (m->compare.kind != COMPARE_TAIL_ANSWER || !m->compare.is_new) { /* Else it has no replica. */
+            says_durable(h, m->group, m->compare.term, 0, 0);
+        }
         break;
     case MESSAGE_READ:
         says_durable(h, m->group, m->read.term, 0, 0);

@@ -278,6 +278,8 @@ void lane_message(struct lane *l, uint64_t from, const struct message *m)
         l->guests_heard_ms[m->group] = is_leaders ? loop_now_ms(l->loop) : l->guests_heard_ms[m->group];
         if (l->guests[m->group] != NULL) {
             group_receive(l->guests[m->group], from, m);
+        } else {
+            group_receive_absent(l->kv, &l->transport, from, m);
         }
         return;
     }
@@ -289,6 +291,9 @@ void lane_message(struct lane *l, uint64_t from, const struct message *m)
     if (s != NULL) {
         s->heard_ms = is_leaders ? loop_now_ms(l->loop) : s->heard_ms;
         lane_slot_receive(s, from, m);
+    }
+    if (s == NULL || s->stage == SLOT_AWAITS || s->stage == SLOT_IS_AWAY) {
+        group_receive_absent(l->kv, &l->transport, from, m);
     }
 }
 

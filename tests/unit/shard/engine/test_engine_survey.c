@@ -200,6 +200,37 @@ static void the_newest_log_names_the_voters(void **state)
     rig_free(r);
 }
 
+/* Node 3 has no replica, and says so. Node 2 names it as a voter or as a learner beside two voters. */
+static bool is_verified_without_node_3(uint32_t voters)
+{
+    struct rig *r = unverified();
+    struct rig *empty = rig_new(0);
+    for (int i = 0; i < 2; i++) {
+        struct message m = {.kind = MESSAGE_COMPARE, .group = RIG_GROUP};
+        m.compare = (struct message_compare){.kind = COMPARE_TAIL_QUESTION, .state = round_of(r)};
+        group_receive_absent(&r->kv, &empty->transport, 1, &m);
+        assert_null(rig_take(empty, MESSAGE_COMPARE)); /* That store has one. */
+        group_receive_absent(&empty->kv, &empty->transport, 1, &m);
+        m.compare = (struct message_compare){.kind = COMPARE_TAIL_ANSWER, .term = 3, .index = 2, .index_term = 3,
+            .state = m.compare.state, .voters = voters, .learners = THREE & ~voters};
+        rig_receive(r, 2, &m);
+        assert_false(grants(r, 4, 2));
+        rig_receive(r, 3, rig_take(empty, MESSAGE_COMPARE));
+        rig_run(r);
+    }
+    bool is_verified = grants(r, 4, 2);
+    rig_free(empty);
+    rig_free(r);
+    return is_verified;
+}
+
+static void only_a_learner_may_have_no_replica(void **state)
+{
+    (void)state;
+    assert_true(is_verified_without_node_3(0x3u));
+    assert_false(is_verified_without_node_3(THREE));
+}
+
 /* As after a power failure that tore the last write of every node. */
 static void a_group_of_unverified_logs_recovers(void **state)
 {
@@ -252,6 +283,7 @@ int main(void)
         cmocka_unit_test(it_is_verified_when_its_log_has_caught_up),
         cmocka_unit_test(a_floor_that_nobody_has_is_renewed),
         cmocka_unit_test(the_newest_log_names_the_voters),
+        cmocka_unit_test(only_a_learner_may_have_no_replica),
         cmocka_unit_test(a_group_of_unverified_logs_recovers),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
