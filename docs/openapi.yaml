@@ -118,7 +118,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612270953Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
+            example: "101 123000000 1230000002612271212Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
               \                 1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021      \
               \ GOLDIE LOCKS            0123000000000017\n"
       responses:
@@ -135,7 +135,7 @@ paths:
               example:
                 v: 1
                 routing_number: '123000000'
-                id: ach-123000000-2612270953Z
+                id: ach-123000000-2612271212Z
                 outcome: accepted
                 entries: 1
                 debit_cents: 0
@@ -214,7 +214,7 @@ paths:
                   status: returned
                   seq: 1
                   index: 8
-                  accepted_at: '2026-12-27T09:52:55.539Z'
+                  accepted_at: '2026-12-27T12:12:37.002Z'
                   originator: acme
                   sec: PPD
                   entry_description: SALARY
@@ -230,7 +230,7 @@ paths:
                   file: 1
                   trace: 1
                   effective_entry_date: '2026-12-28'
-                  returned: {item: 1, code: R03, reason: 'no account, or not this receiver''s', settled: '2026-12-27', inbound: 1}
+                  returned: {item: 1, code: R03, reason: No Account/Unable to Locate Account, settled: '2026-12-27', inbound: 1}
                   reconciled: {inbound: 4}
                 next: 0
                 more: false
@@ -276,7 +276,7 @@ paths:
                 returnable_until: '2026-12-30'
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T09:52:55.539Z'
+                accepted_at: '2026-12-27T12:12:37.002Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -327,7 +327,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 47, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 48, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/trace:
     get:
@@ -369,7 +369,7 @@ paths:
                 status: returned
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T09:52:55.539Z'
+                accepted_at: '2026-12-27T12:12:37.002Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -385,7 +385,7 @@ paths:
                 file: 1
                 trace: 1
                 effective_entry_date: '2026-12-28'
-                returned: {item: 1, code: R03, reason: 'no account, or not this receiver''s', settled: '2026-12-27', inbound: 1}
+                returned: {item: 1, code: R03, reason: No Account/Unable to Locate Account, settled: '2026-12-27', inbound: 1}
                 reconciled: {inbound: 4}
                 v: 1
                 file_name: ACH-123000000-20261227-M1-A.ach
@@ -394,9 +394,9 @@ paths:
                 batch: 1
                 trace_number: '123000000000001'
                 attempts: 1
-                uploaded_at: '2026-12-27T09:52:56.699Z'
+                uploaded_at: '2026-12-27T12:12:38.352Z'
                 steps:
-                - {what: accepted, time: '2026-12-27T09:52:55.539Z', index: 8, text: durable on a quorum and applied}
+                - {what: accepted, time: '2026-12-27T12:12:37.002Z', index: 8, text: committed by a quorum and applied}
         default: {$ref: '#/components/responses/Problem'}
   /v1/find/{aba}:
     get:
@@ -459,9 +459,9 @@ paths:
               example:
                 v: 1
                 transfers:
-                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 46, accepted_at: '2026-12-27T09:52:56.501Z',
+                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 47, accepted_at: '2026-12-27T12:12:38.068Z',
                   originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '******',
-                  amount: 120, name: Goldie Locks, individual_id: T0000020, cancelled_index: 47}
+                  amount: 120, name: Goldie Locks, individual_id: T0000020, cancelled_index: 48}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -501,7 +501,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 26, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 25, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/release:
     post:
@@ -579,7 +579,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 17
+                index: 18
                 file: 0
                 window: ''
                 text: ''
@@ -627,7 +627,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 40
+                index: 41
                 file: 0
                 window: ''
                 text: ''
@@ -685,78 +685,6 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Proposed'}
         default: {$ref: '#/components/responses/Problem'}
-  /v1/open-items/{aba}:
-    get:
-      operationId: getOpenItemsAba
-      tags: [cluster]
-      summary: List the payments that need an operator, with their dollars and the next command
-      description: Needs the role `read`.
-      parameters:
-      - name: aba
-        in: path
-        required: true
-        description: Routing number of the shard.
-        schema: {type: string, pattern: '^[0-9]{9}$'}
-      - name: stale
-        in: query
-        required: false
-        description: Read from any replica, without a quorum; the answer may be out of date.
-        schema: {type: boolean}
-      responses:
-        '200':
-          description: A shard's open items.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/OpenItemList'}
-              example:
-                v: 1
-                open_items:
-                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T09:52:57.190Z', text: 1
-                    exception ($123.45) in returns or NOCs that need review, why: '', command: shardgate exceptions list 123000000}
-        default: {$ref: '#/components/responses/Problem'}
-  /v1/open-items/{aba}/{id}/acknowledge:
-    post:
-      operationId: postOpenItemsAbaIdAcknowledge
-      tags: [cluster]
-      summary: End an open item whose cause stays
-      description: Needs the role `release`.
-      parameters:
-      - name: aba
-        in: path
-        required: true
-        description: Routing number of the shard.
-        schema: {type: string, pattern: '^[0-9]{9}$'}
-      - name: id
-        in: path
-        required: true
-        description: ID of the item in 'open-items list'.
-        schema: {type: string}
-      requestBody:
-        required: true
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              required: [reason]
-              properties:
-                reason: {type: string, description: Why nothing more is to be done.}
-            example: {reason: asked for by treasury}
-      responses:
-        '200':
-          description: A change to a shard that is committed.
-          content:
-            application/json:
-              schema: {$ref: '#/components/schemas/Done'}
-              example:
-                v: 1
-                outcome: done
-                index: 144
-                file: 0
-                window: ''
-                text: ''
-                payments: {entries: 1, debit_cents: 0, credit_cents: 121}
-        default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/refuse:
     post:
       operationId: postTransfersAbaIdRefuse
@@ -791,7 +719,79 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 33, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 34, file: 0, window: '', text: ''}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/open-items/{aba}:
+    get:
+      operationId: getOpenItemsAba
+      tags: [cluster]
+      summary: List the payments that need an operator, with their dollars and the next command
+      description: Needs the role `read`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      - name: stale
+        in: query
+        required: false
+        description: Read from any replica, without a quorum; the answer may be out of date.
+        schema: {type: boolean}
+      responses:
+        '200':
+          description: A shard's open items.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/OpenItemList'}
+              example:
+                v: 1
+                open_items:
+                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T12:12:38.764Z', text: 1
+                    exception ($123.45) in returns or NOCs that need review, why: '', command: shardgate exceptions list 123000000}
+        default: {$ref: '#/components/responses/Problem'}
+  /v1/open-items/{aba}/{id}/acknowledge:
+    post:
+      operationId: postOpenItemsAbaIdAcknowledge
+      tags: [cluster]
+      summary: Close an open item that needs no further action
+      description: Needs the role `release`.
+      parameters:
+      - name: aba
+        in: path
+        required: true
+        description: Routing number of the shard.
+        schema: {type: string, pattern: '^[0-9]{9}$'}
+      - name: id
+        in: path
+        required: true
+        description: ID of the item in 'open-items list'.
+        schema: {type: string}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason: {type: string, description: Why it needs no further action.}
+            example: {reason: asked for by treasury}
+      responses:
+        '200':
+          description: A change to a shard that is committed.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Done'}
+              example:
+                v: 1
+                outcome: done
+                index: 148
+                file: 0
+                window: ''
+                text: ''
+                payments: {entries: 1, debit_cents: 0, credit_cents: 121}
         default: {$ref: '#/components/responses/Problem'}
   /v1/ledger/{aba}:
     get:
@@ -906,8 +906,8 @@ paths:
               example:
                 v: 1
                 windows:
-                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T09:53:06.436Z', manual: true, late: false,
-                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 203, upload_by: null}
+                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T12:12:47.862Z', manual: true, late: false,
+                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 210, upload_by: null}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -940,7 +940,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 51, file: 0, window: M1, text: ''}
+              example: {v: 1, outcome: done, index: 52, file: 0, window: M1, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/hold:
     post:
@@ -973,7 +973,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 218, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 226, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/release:
     post:
@@ -1004,7 +1004,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 227, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 233, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1107,7 +1107,7 @@ paths:
                 batches: 1
                 debit_cents: 0
                 credit_cents: 121
-                sha256: e48c98c5936bccc17e1950bd4a8ee643f378bb16ea2d2560febd4b2bbcd182e1
+                sha256: c90caae0204caef1c6e77cdd9abb4d143d44874a5122ec41d613729f801c2d09
                 attempts: 2
                 built_by: n1
                 uploaded_at: null
@@ -1118,7 +1118,7 @@ paths:
                 v: 1
                 modifier: C
                 creation_date: '2026-12-27'
-                creation_time: 09:53
+                creation_time: '12:12'
                 size_bytes: 950
                 encrypted_bytes: null
                 encrypted_sha256: null
@@ -1128,10 +1128,10 @@ paths:
                 offsets: 0
                 trace_start: 17
                 settings_version: 7
-                sealed_at: '2026-12-27T09:53:00.781Z'
-                sealed_index: 130
+                sealed_at: '2026-12-27T12:12:42.216Z'
+                sealed_index: 133
                 events_from: 71
-                attempt: 148
+                attempt: 152
                 claimed_by: n1
                 term: 2
                 cancel_wanted: false
@@ -1142,6 +1142,7 @@ paths:
                 sent_again: asked for by treasury
                 reason: asked for by treasury
                 evidence: null
+                evidence_text: null
                 totals_file: null
                 totals_of: null
                 waits_for: null
@@ -1197,7 +1198,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 224
+                index: 230
                 file: 5
                 window: ''
                 text: ''
@@ -1246,7 +1247,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612270953C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
+              example: "101 123000000 1230000002612271212C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
                 \                   1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021  \
                 \     GOLDIE LOCKS            0123000000000017\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -1287,10 +1288,10 @@ paths:
                 batches: 2
                 debit_cents: 103
                 credit_cents: 652
-                sha256: 771050fe6c1fe4c169f67381864c674fad911c7dd5d04e32f35d38ec228eaa91
+                sha256: 14181769f407abc2738592fd0c4ed853e870959686f4e695567ee2d44cd22f26
                 attempts: 1
                 built_by: n1
-                uploaded_at: '2026-12-27T09:52:56.699Z'
+                uploaded_at: '2026-12-27T12:12:38.352Z'
                 upload_by: null
                 overdue: false
                 confirmation: null
@@ -1299,7 +1300,7 @@ paths:
                 ok: true
                 size_bytes: 1900
                 checks:
-                - {check: 'this replica''s bytes, kept or built from its rows: size and SHA-256 as sealed', ok: true, text: ''}
+                - {check: this replica's copy (stored or rebuilt) has the sealed size and SHA-256, ok: true, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/totals:
     get:
@@ -1382,7 +1383,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 215, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 224, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/release:
     post:
@@ -1417,7 +1418,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 221, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 228, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1428,7 +1429,7 @@ paths:
     post:
       operationId: postFilesAbaFileTake
       tags: [files]
-      summary: Fence a file and download it, to deliver it by hand when the bank's server is down
+      summary: Block a file's upload and download it, to deliver it by hand when the bank's server is down
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -1463,7 +1464,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 208
+                index: 216
                 file: 5
                 window: ''
                 text: ''
@@ -1516,7 +1517,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 155
+                index: 159
                 file: 3
                 window: ''
                 text: ''
@@ -1564,7 +1565,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 197
+                index: 202
                 file: 4
                 window: ''
                 text: ''
@@ -1615,7 +1616,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 140, file: 3, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 144, file: 3, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1660,7 +1661,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 146
+                index: 150
                 file: 3
                 window: ''
                 text: ''
@@ -1709,7 +1710,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 159
+                index: 163
                 file: 3
                 window: ''
                 text: ''
@@ -1809,10 +1810,10 @@ paths:
               example:
                 v: 1
                 returns:
-                - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: 'the return is dishonored: it came too late', side: debit,
-                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T09:52:57.190Z', inbound: 2, line: 3, trace_number: '121042880000042',
-                  original_trace_number: '121042880000007', fault: unknown_trace, why: no payment of this routing number has its trace number,
-                  advice: 'if our bank''s return was right, insist within two banking days (''returns contest''); else book it by hand'}
+                - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: Untimely Return, side: debit, amount: 12345, settled: '2026-12-28',
+                  time: '2026-12-27T12:12:38.764Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
+                  fault: unknown_trace, why: no payment of this routing number has that trace number, advice: 'if your bank''s return was correct,
+                    contest the dishonor within two banking days with ''shardgate returns contest''. Otherwise, book it manually'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -1849,8 +1850,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Item'}
-              example: {item: 1, kind: return, state: matched, transfer: T0000001, code: R03, reason: 'no account, or not this receiver''s', side: credit,
-                amount: 101, settled: '2026-12-27', time: '2026-12-27T09:52:56.945Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
+              example: {item: 1, kind: return, state: matched, transfer: T0000001, code: R03, reason: No Account/Unable to Locate Account, side: credit,
+                amount: 101, settled: '2026-12-27', time: '2026-12-27T12:12:38.603Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
                 v: 1, inbound_name: RET1.ach, records: read, account: '******', name: GOLDIE LOCKS, individual_id: T0000001, rdfi: 091000019,
                 account_type: checking, information: ''}
         default: {$ref: '#/components/responses/Problem'}
@@ -1997,8 +1998,8 @@ paths:
               example:
                 v: 1
                 changes:
-                - {item: 3, kind: change, state: matched, transfer: T0000006, code: C01, reason: the account number is another one, side: credit,
-                  amount: 0, settled: '2026-12-27', time: '2026-12-27T09:52:56.945Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
+                - {item: 3, kind: change, state: matched, transfer: T0000006, code: C01, reason: Incorrect DFI Account Number, side: credit, amount: 0,
+                  settled: '2026-12-27', time: '2026-12-27T12:12:38.603Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -2038,10 +2039,10 @@ paths:
               example:
                 v: 1
                 exceptions:
-                - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: 'the return is dishonored: it came too late', side: debit,
-                  amount: 12345, settled: '2026-12-28', time: '2026-12-27T09:52:57.190Z', inbound: 2, line: 3, trace_number: '121042880000042',
-                  original_trace_number: '121042880000007', fault: unknown_trace, why: no payment of this routing number has its trace number,
-                  advice: 'if our bank''s return was right, insist within two banking days (''returns contest''); else book it by hand'}
+                - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: Untimely Return, side: debit, amount: 12345, settled: '2026-12-28',
+                  time: '2026-12-27T12:12:38.764Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
+                  fault: unknown_trace, why: no payment of this routing number has that trace number, advice: 'if your bank''s return was correct,
+                    contest the dishonor within two banking days with ''shardgate returns contest''. Otherwise, book it manually'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -2080,7 +2081,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 101, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 104, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2121,7 +2122,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 97, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 100, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2164,8 +2165,8 @@ paths:
               example:
                 v: 1
                 inbound:
-                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 771050fe6c1fe4c169f67381864c674fad911c7dd5d04e32f35d38ec228eaa91,
-                  changed_at: null, begun_at: '2026-12-27T09:52:57.463Z', ended_at: '2026-12-27T09:52:57.490Z', removed_at: null, lines: 20, items: 8,
+                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 14181769f407abc2738592fd0c4ed853e870959686f4e695567ee2d44cd22f26,
+                  changed_at: null, begun_at: '2026-12-27T12:12:39.030Z', ended_at: '2026-12-27T12:12:39.138Z', removed_at: null, lines: 20, items: 8,
                   odd: 0, same_as: null, by: user/admin, reason: ''}
                 next: 1
                 more: false
@@ -2191,7 +2192,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612270952A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
+            example: "101 123000000 1230000002612271212A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
               \                 1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001      \
               \ GOLDIE LOCKS            1091000017700001\n"
       responses:
@@ -2200,8 +2201,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 0dbcfae39fa3668b2e232c9f30202e66e75522deaa30dd1cd1b145c3d29ea672,
-                changed_at: null, begun_at: '2026-12-27T09:52:56.911Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
+              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: ad5f9187e65238761e16f7114536dbcd131e6e06e9c611b290a9fe3d9c69911d,
+                changed_at: null, begun_at: '2026-12-27T12:12:38.531Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
                 by: user/admin, reason: '', v: 1}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
@@ -2237,8 +2238,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 0dbcfae39fa3668b2e232c9f30202e66e75522deaa30dd1cd1b145c3d29ea672,
-                changed_at: null, begun_at: '2026-12-27T09:52:56.911Z', ended_at: '2026-12-27T09:52:56.945Z', removed_at: null, lines: 20, items: 3,
+              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: ad5f9187e65238761e16f7114536dbcd131e6e06e9c611b290a9fe3d9c69911d,
+                changed_at: null, begun_at: '2026-12-27T12:12:38.531Z', ended_at: '2026-12-27T12:12:38.603Z', removed_at: null, lines: 20, items: 3,
                 odd: 1, same_as: null, by: user/admin, reason: '', v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/inbound/{aba}/{file}/bytes:
@@ -2274,7 +2275,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612270952A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
+              example: "101 123000000 1230000002612271212A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
                 \                   1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001  \
                 \     GOLDIE LOCKS            1091000017700001\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -2337,7 +2338,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 111, file: 5, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 114, file: 5, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/status:
     get:
@@ -2357,16 +2358,16 @@ paths:
                 answered_by: n1
                 health: degraded
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:23552', client: 'tcp://127.0.0.1:23313', version: 0.3.0,
-                  started: '2026-12-27T09:52:52.101Z', age_ms: 0, identity: f460d5307bc3ec4e6fb568d11f545c21, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: d924f9b4435d, catalog_version: 7,
-                  catalog: 017b55cf6739, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:27168', client: 'tcp://127.0.0.1:27489', version: 0.3.0,
+                  started: '2026-12-27T12:12:33.991Z', age_ms: 0, identity: 3d6dfd77d84417391be92e596766b9b7, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 73c633b419c8, catalog_version: 7,
+                  catalog: d5b2e3adb8a8, differs: ''}
                 shards: {total: 2, without_leader: 0}
                 uploads: {files: 0, sent_bytes: 0, size_bytes: 0}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 attention:
-                - {kind: pace, subject: n1, text: 'a loop turn of lane 0 used 28 ms of CPU within the last two minutes, and all shards of the
-                    lane waited: ''shardgate nodes show n1'' has the figures', count: 1}
+                - {kind: pace, subject: n1, text: 'a loop turn on lane 0 used 34 ms of CPU in the last two minutes, which delayed every shard
+                    on that lane. See ''shardgate nodes show n1''', count: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/doctor:
     get:
@@ -2385,7 +2386,7 @@ paths:
                 cluster: test
                 node: n1
                 findings:
-                - {state: OK, check: version, text: '0.3.0, at level 3, as the nodes that this one hears'}
+                - {state: OK, check: version, text: '0.3.0 with format version 3, the same as every reachable node'}
         default: {$ref: '#/components/responses/Problem'}
   /v1/events/{aba}:
     get:
@@ -2425,10 +2426,10 @@ paths:
                 events:
                 - cursor: 1
                   index: 3
-                  time: '2026-12-27T09:52:54.598Z'
+                  time: '2026-12-27T12:12:36.188Z'
                   kind: level.changed
                   subject: '123000000'
-                  text: level 3
+                  text: upgraded to format version 3
                   fields: {}
                 next: 115
                 more: false
@@ -2466,9 +2467,9 @@ paths:
 
                 event: transfer.returned
 
-                data: {"cursor":38,"index":70,"time":"2026-12-27T09:52:56.945Z","kind":"transfer.returned","subject":"T0000001","text":"it came
-                back: no account, or not this receiver''s (R03), a credit of 1.01, settled on 2026-12-27; item 1","fields":{"code":"R03","reason":"no
-                account, or not this receiver''s","side":"credit","amount":101,"settled":"2026-12-27","item":1,"inbound":1},"status":"returned","transfer_id":"T0000001","trace_number":"123000000000001","routing_number":"123000000"}
+                data: {"cursor":38,"index":71,"time":"2026-12-27T12:12:38.603Z","kind":"transfer.returned","subject":"T0000001","text":"the credit
+                of $1.01 was returned with R03 (No Account/Unable to Locate Account), settled on 2026-12-27; item 1","fields":{"code":"R03","reason":"No
+                Account/Unable to Locate Account","side":"credit","amount":101,"settled":"2026-12-27","item":1,"inbound":1},"status":"returned","transfer_id":"T0000001","trace_number":"123000000000001","routing_number":"123000000"}
 
                 '
               x-data-schema: {$ref: '#/components/schemas/StreamEvent'}
@@ -2571,7 +2572,7 @@ paths:
 
                 # TYPE shardgate_build_info gauge
 
-                shardgate_build_info{version="0.3.0",build="d924f9b4435d",level="3"} 1
+                shardgate_build_info{version="0.3.0",build="73c633b419c8",level="3"} 1
 
                 '
         default: {$ref: '#/components/responses/Problem'}
@@ -2612,7 +2613,7 @@ paths:
                 v: 1
                 answered_by: n1
                 shards:
-                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 233, applied_index: 233, pending_entries: 3, pending_debit_cents: 0,
+                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 239, applied_index: 239, pending_entries: 3, pending_debit_cents: 0,
                   pending_credit_cents: 12641, held_entries: 2, state: ok, why: '', next_close: null}
                 elsewhere: ['123000013']
                 next: 123000000
@@ -2622,7 +2623,7 @@ paths:
     get:
       operationId: getShardsAba
       tags: [cluster]
-      summary: Show a shard's replicas, pending payments, next cutoff and uploads
+      summary: Show a shard's replicas, leader changes, next cutoff and waiting files
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -2646,13 +2647,14 @@ paths:
                 routing_number: '123000000'
                 leader: n1
                 term: 2
-                commit_index: 219
+                commit_index: 227
                 replicas:
-                - {node: n1, role: leader, match_index: 219, lag: 0, state: ok}
+                - {node: n1, role: leader, match_index: 227, lag: 0, state: ok, term: 2, last_index: 227, commit_index: 227, applied_index: 227,
+                  lane: 0}
                 next_window: null
                 uploads:
-                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T10:53:06.969Z', sent_bytes: 1900, size_bytes: 1900}
-                applied_index: 219
+                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T13:12:48.020Z', sent_bytes: 1900, size_bytes: 1900}
+                applied_index: 227
                 pending: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 totals:
@@ -2661,7 +2663,7 @@ paths:
                   cancelled: {entries: 5, debit_cents: 0, credit_cents: 591}
                 overdue: []
                 holds:
-                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T09:53:06.036Z', until: '2026-12-27T13:53:06.036Z'}
+                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T12:12:47.742Z', until: '2026-12-27T16:12:47.742Z'}
                 endpoint_class: full
                 endpoint_class_since: null
                 endpoint_class_why: ''
@@ -2669,8 +2671,18 @@ paths:
                 settings_version: 7
                 level: 3
                 retention_days: 2557
-                kept_since: '2026-12-27T09:52:56.622Z'
+                kept_since: '2026-12-27T12:12:38.239Z'
                 removed_files: 0
+                node: n1
+                zone: UTC
+                next_cutoff: null
+                waiting:
+                - {file: 5, state: sealed, entries: 1, debit_cents: 0, credit_cents: 122, window: 2026-12-27 M5, upload_by: null, why: an operator
+                    paused its upload. See the holds}
+                waiting_count: 1
+                leader_changes:
+                - {term: 2, time: '2026-12-27T12:12:36.187Z', leader: n1, from: null, cause: startup, text: election after the shard or its nodes
+                    started}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postShardsAba
@@ -2756,8 +2768,8 @@ paths:
                 applied: true
                 version: 10
                 changes: [~ shard 123000039]
-                warnings: ['shard 123000039 takes no new payments from then on; those that are pending still go to the bank with its next windows,
-                    and what is there stays for its retention: ''shardgate shards show 123000039''']
+                warnings: ['shard 123000039 will accept no new payments. Its pending payments still go to the bank in its next windows, and its
+                    data is kept for the retention period. See ''shardgate shards show 123000039''']
                 shards: ['123000039']
                 differences:
                 - ['+ retired: true']
@@ -2801,7 +2813,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 199, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 206, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/shards/{aba}/release:
     post:
@@ -2832,7 +2844,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 229, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 235, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -3253,7 +3265,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ReplicaRebuild'}
-              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 23}
+              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 78}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations:
     get:
@@ -3270,9 +3282,9 @@ paths:
               example:
                 v: 1
                 operations:
-                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T09:53:35.353Z',
-                  ended: null, groups: 2, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: 0 of 2 groups are ready
-                    to take it in, by: user/admin, reason: asked for by treasury}
+                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T12:13:20.450Z',
+                  ended: null, groups: 2, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: 0 of 2 Raft groups are
+                    ready to add the node, by: user/admin, reason: asked for by treasury}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations/{operation}:
     get:
@@ -3292,9 +3304,9 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Operation'}
-              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T09:53:30.536Z',
-                ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: n4 is added to the group,
-                by: user/admin, reason: asked for by treasury, v: 1}
+              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T12:13:15.077Z',
+                ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: waiting for a report from
+                  the shard's leader, by: user/admin, reason: asked for by treasury, v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations/{operation}/cancel:
     post:
@@ -3423,10 +3435,10 @@ paths:
                 answered_by: n1
                 sees_all: true
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:23552', client: 'tcp://127.0.0.1:23313', version: 0.3.0,
-                  started: '2026-12-27T09:52:52.101Z', age_ms: 0, identity: f460d5307bc3ec4e6fb568d11f545c21, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: d924f9b4435d, catalog_version: 7,
-                  catalog: 017b55cf6739, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:27168', client: 'tcp://127.0.0.1:27489', version: 0.3.0,
+                  started: '2026-12-27T12:12:33.991Z', age_ms: 0, identity: 3d6dfd77d84417391be92e596766b9b7, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 73c633b419c8, catalog_version: 7,
+                  catalog: d5b2e3adb8a8, differs: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node:
     get:
@@ -3446,12 +3458,12 @@ paths:
                 leaders: 1
                 replicas: 1
                 stopped: 0
-                peer: tcp://127.0.0.1:23552
-                client: tcp://127.0.0.1:23313
+                peer: tcp://127.0.0.1:27168
+                client: tcp://127.0.0.1:27489
                 version: 0.3.0
-                started: '2026-12-27T09:52:52.101Z'
+                started: '2026-12-27T12:12:33.991Z'
                 age_ms: 0
-                identity: f460d5307bc3ec4e6fb568d11f545c21
+                identity: 3d6dfd77d84417391be92e596766b9b7
                 drained: false
                 id: 1
                 zone: ''
@@ -3461,21 +3473,21 @@ paths:
                 behind_ms: null
                 level_min: 1
                 level_max: 3
-                build: d924f9b4435d
+                build: 73c633b419c8
                 catalog_version: 7
-                catalog: 017b55cf6739
+                catalog: d5b2e3adb8a8
                 differs: ''
                 v: 1
                 cluster: test
                 lanes: 1
                 own_lanes: []
                 pace:
-                - {lane: 0, what: loop turn, since: start, count: 4706, p50_us: 37, p99_us: 73727, max_us: 173450, cpu_p99_us: 18431, cpu_max_us: 28557}
+                - {lane: 0, what: loop turn, since: start, count: 4824, p50_us: 55, p99_us: 77823, max_us: 119101, cpu_p99_us: 27647, cpu_max_us: 34850}
                 journals:
-                - {lane: 0, records: 419, bytes: 1679360, flushes: 410, waiting: 0, size_bytes: 4194304}
-                clock_ahead_ms: 3
+                - {lane: 0, records: 425, bytes: 1671168, flushes: 408, waiting: 0, size_bytes: 4194304}
+                clock_ahead_ms: 0
                 disks:
-                - {lane: 0, free_bytes: 68719112192}
+                - {lane: 0, free_bytes: 68719108096}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node/log:
     get:
@@ -3493,7 +3505,7 @@ paths:
                 v: 1
                 cluster: test
                 node: n1
-                lines: ['2026-12-27T09:52:52.106Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
+                lines: ['2026-12-27T12:12:34.013Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
         default: {$ref: '#/components/responses/Problem'}
   /v1/nodes/{node}:
     post:
@@ -3574,7 +3586,7 @@ paths:
                 v: 1
                 applied: false
                 version: 38
-                changes: ['~ node n4, at uv://127.0.0.1:24692, for clients at tcp://127.0.0.1:25440']
+                changes: ['~ node n4, at uv://127.0.0.1:28688, for clients at tcp://127.0.0.1:28355']
                 warnings: []
                 shards: []
                 operation: op-38
@@ -3616,11 +3628,11 @@ paths:
               example:
                 v: 1
                 applied: false
-                version: 40
-                changes: ['~ node n4, at uv://127.0.0.1:24692, for clients at tcp://127.0.0.1:25440']
+                version: 41
+                changes: ['~ node n4, at uv://127.0.0.1:28688, for clients at tcp://127.0.0.1:28355']
                 warnings: []
                 shards: []
-                operation: op-40
+                operation: op-41
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -3758,7 +3770,7 @@ paths:
     get:
       operationId: getUpgrade
       tags: [cluster]
-      summary: Show the format level in force, and what an upgrade is waiting for
+      summary: Show the current format version, and what an upgrade is waiting for
       description: Needs the role `read`.
       responses:
         '200':
@@ -3775,13 +3787,13 @@ paths:
                 finalized_by_itself: null
                 waits_for: ''
                 nodes:
-                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T09:52:52.101Z', files_missing: 0, shards: ''}
+                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T12:12:33.991Z', files_missing: 0, shards: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/upgrade/finalize:
     post:
       operationId: postUpgradeFinalize
       tags: [cluster]
-      summary: Switch to the newest format level; nodes cannot be downgraded afterward
+      summary: Switch to the newest format version; nodes cannot be downgraded afterward
       description: Needs the role `configure`.
       requestBody:
         required: false
@@ -3916,7 +3928,7 @@ paths:
               example:
                 v: 1
                 versions:
-                - {version: 8, time: '2026-12-27T09:53:21.056Z', by: user/admin, objects: 1, changed: calendar weekdays}
+                - {version: 8, time: '2026-12-27T12:13:03.528Z', by: user/admin, objects: 1, changed: calendar weekdays}
         default: {$ref: '#/components/responses/Problem'}
   /v1/config/versions/{version}:
     get:
@@ -4004,7 +4016,8 @@ paths:
                 applied: false
                 version: 8
                 changes: []
-                warnings: ['what came later stays (1, the first is calendar weekdays): nothing uses it that did not then']
+                warnings: ['objects added after that version are kept (1 in total, starting with calendar weekdays), but the restored settings
+                    do not use them']
                 shards: []
                 differences: []
                 objects: []
@@ -4043,8 +4056,8 @@ paths:
                 answered_by: n1
                 endpoints:
                 - {name: bank-123000000, kind: directory, shards: 1, drop_dir: bank/123000000/inbox, staging_dir: bank/123000000/staging, node: n1,
-                  class: full, class_since: '2026-12-27T09:52:54.657Z', why: '', reachable: true, reachable_since: '2026-12-27T09:52:54.639Z',
-                  probed_at: '2026-12-27T09:53:05.943Z', free_bytes: 80267354112, key: null, key_until: null, requests: 270, p50_us: 16383, p99_us: 77823,
+                  class: full, class_since: '2026-12-27T12:12:36.221Z', why: '', reachable: true, reachable_since: '2026-12-27T12:12:36.208Z',
+                  probed_at: '2026-12-27T12:12:47.711Z', free_bytes: 78807224320, key: null, key_until: null, requests: 266, p50_us: 21503, p99_us: 86015,
                   trial: null, last_failure_at: null, last_failure: ''}
                 next: 2
                 more: false
@@ -4075,11 +4088,13 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T09:52:54.657Z', why: '', reachable: true, reachable_since: '2026-12-27T09:53:17.937Z',
-                  probed_at: '2026-12-27T09:53:17.867Z', free_bytes: 80282095616, key: null, key_until: null, requests: 289, p50_us: 17407, p99_us: 77823,
-                  trial: null, last_failure_at: '2026-12-27T09:53:17.927Z', last_failure: 'a directory has no keys: this is for endpoints at servers'}
+                - {node: n1, class: full, class_since: '2026-12-27T12:12:36.221Z', why: '', reachable: true, reachable_since: '2026-12-27T12:13:00.972Z',
+                  probed_at: '2026-12-27T12:13:00.718Z', free_bytes: 78806224896, key: null, key_until: null, requests: 290, p50_us: 19455, p99_us: 86015,
+                  trial: null, last_failure_at: '2026-12-27T12:13:00.953Z', last_failure: a directory endpoint has no host keys. Only SFTP endpoints
+                    have them}
                 failures:
-                - {node: n1, time: '2026-12-27T09:53:17.927Z', request: keys, text: 'a directory has no keys: this is for endpoints at servers'}
+                - {node: n1, time: '2026-12-27T12:13:00.953Z', request: keys, text: a directory endpoint has no host keys. Only SFTP endpoints
+                    have them}
         default: {$ref: '#/components/responses/Problem'}
   /v1/endpoints/{endpoint}/probe:
     post:
@@ -4115,8 +4130,8 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T09:52:54.657Z', why: '', reachable: true, reachable_since: '2026-12-27T09:52:54.639Z',
-                  probed_at: '2026-12-27T09:53:17.867Z', free_bytes: 80282095616, key: null, key_until: null, requests: 286, p50_us: 17407, p99_us: 77823,
+                - {node: n1, class: full, class_since: '2026-12-27T12:12:36.221Z', why: '', reachable: true, reachable_since: '2026-12-27T12:12:36.208Z',
+                  probed_at: '2026-12-27T12:13:00.718Z', free_bytes: 78806224896, key: null, key_until: null, requests: 284, p50_us: 20479, p99_us: 86015,
                   trial: null, last_failure_at: null, last_failure: ''}
                 failures: []
         default: {$ref: '#/components/responses/Problem'}
@@ -4150,7 +4165,8 @@ paths:
                 v: 1
                 name: bank-123000000
                 nodes:
-                - {node: n1, type: null, fingerprint: null, pinned: null, key: null, why: 'a directory has no keys: this is for endpoints at servers'}
+                - {node: n1, type: null, fingerprint: null, pinned: null, key: null, why: a directory endpoint has no host keys. Only SFTP endpoints
+                    have them}
                 failures: []
         default: {$ref: '#/components/responses/Problem'}
   /v1/webhooks/{aba}:
@@ -4184,9 +4200,9 @@ paths:
                   cursor: 115
                   behind: 0
                   taken: 111
-                  taken_at: '2026-12-27T09:53:07.867Z'
+                  taken_at: '2026-12-27T12:12:48.532Z'
                   failing_since: null
-                  url: http://127.0.0.1:46247/events
+                  url: http://127.0.0.1:37307/events
                   kinds: []
                   form: events
                   why: ''
@@ -4220,7 +4236,7 @@ paths:
               additionalProperties: false
               properties:
                 from: {type: integer, format: int64, minimum: 0, description: 'Resend every event after this cursor (default: the events that
-                    were given up).'}
+                    could not be delivered).'}
                 reason: {type: string, description: Why they are sent again; recorded in the shard's events.}
             example: {reason: asked for by treasury, from: 115}
       responses:
@@ -4229,7 +4245,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 235, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 241, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/users:
     get:
@@ -4276,7 +4292,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: 6cf61a0fd2c4, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: f3a64a716d25, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postUsersName
@@ -4444,7 +4460,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: 422c50c1e2fb, owner: service/payroll, expires: '2027-03-27', expired: false}
+                - {id: 9bc067410960, owner: service/payroll, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postServicesName
@@ -4582,7 +4598,7 @@ paths:
               example:
                 v: 1
                 tokens:
-                - {id: 6cf61a0fd2c4, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: f3a64a716d25, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
   /v1/tokens/{token}:
     delete:
@@ -4606,7 +4622,7 @@ paths:
                 v: 1
                 applied: true
                 version: 15
-                changes: ['- token 6cf61a0fd2c4']
+                changes: ['- token f3a64a716d25']
                 warnings: []
                 shards: []
         '202':
@@ -4630,12 +4646,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 64984e61
+                - id: cf0a18d4
                   verb: users add
-                  state: approved
+                  state: rejected
                   by: user/admin
-                  made: '2026-12-27T09:53:27.821Z'
-                  expires: '2026-12-28T09:53:27.821Z'
+                  made: '2026-12-27T12:13:11.399Z'
+                  expires: '2026-12-28T12:13:11.399Z'
                   decided_by: user/bob
                   role: admin
                   changes: [+ user user/carol]
@@ -4661,15 +4677,15 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 123000000-247
+                - id: 123000000-253
                   verb: transfers release
                   state: rejected
                   by: user/admin
-                  made: '2026-12-27T09:53:26.930Z'
-                  expires: '2026-12-28T09:53:26.930Z'
+                  made: '2026-12-27T12:13:11.165Z'
+                  expires: '2026-12-28T12:13:11.165Z'
                   decided_by: user/bob
                   role: release
-                  changes: ['transfer T0000024: asked for by treasury']
+                  changes: ['payment T0000024: asked for by treasury']
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}:
     get:
@@ -4690,15 +4706,15 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Proposal'}
               example:
-                id: 123000000-247
+                id: 123000000-253
                 verb: transfers release
                 state: open
                 by: user/admin
-                made: '2026-12-27T09:53:26.930Z'
-                expires: '2026-12-28T09:53:26.930Z'
+                made: '2026-12-27T12:13:11.165Z'
+                expires: '2026-12-28T12:13:11.165Z'
                 decided_by: ''
                 role: release
-                changes: ['transfer T0000024: asked for by treasury']
+                changes: ['payment T0000024: asked for by treasury']
                 v: 1
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}/approve:
@@ -4727,7 +4743,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 254, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 260, file: 0, window: '', text: '', verb: transfers release}
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}/reject:
     post:
@@ -4755,7 +4771,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 250, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 256, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/audit:
     get:
@@ -4803,7 +4819,7 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 192, time: '2026-12-27T09:53:12.499Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
+                - {number: 192, time: '2026-12-27T12:12:53.735Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
                   routing_number: '123000000', subject: id=T0000023, reason: '', arguments: c7311b04679c3b1550e4cc493265bc1aae0a3bbcbfe0dd4fd93babe2a7c58ea0,
                   outcome: done, text: ''}
                 next: 1
@@ -4840,9 +4856,9 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 1, time: '2026-12-27T09:52:52.942Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
-                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: 7908830fa976e975, sequence: 1,
-                  act: 0, chain: 7f84f3da918b971002432a1379e456289afdfa6531b447006097246cc8beb9ac, record: 080110f9908cfc90d5ddf475180122026e3128cea9abb7ab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
+                - {number: 1, time: '2026-12-27T12:12:34.390Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
+                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: 7d53a9857ee67d4d, sequence: 1,
+                  act: 0, chain: 6ded076feac710e3c62e9331edae2aa2e3fb4fc79a3e1aaef7e894ed025d879b, record: 080110fda6a5ade8cff9be4d180122026e3128d6f1aabbab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
                 next: 193
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -4862,7 +4878,7 @@ paths:
                 v: 1
                 answered_by: n1
                 keys:
-                - {key: 1, state: retired, created: '2026-12-27T09:52:53.031Z', retired: '2026-12-27T09:53:23.911Z'}
+                - {key: 1, state: retired, created: '2026-12-27T12:12:34.731Z', retired: '2026-12-27T12:13:07.971Z'}
                 nodes:
                 - {node: n1, has: the key in use, done: true, left: 0}
         default: {$ref: '#/components/responses/Problem'}
@@ -4959,7 +4975,7 @@ paths:
               example:
                 v: 1
                 checked:
-                - {routing_number: '123000000', what: entries of the log, count: 233, ok: true, text: ''}
+                - {routing_number: '123000000', what: entries of the log, count: 239, ok: true, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/hash/{aba}:
     get:
@@ -4979,7 +4995,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Hash'}
-              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 233, applied_term: 2, digest: e9b4babeeb338763e44a01c48e333c13d41629ae4a5504d4d90fab45175059e4}
+              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 239, applied_term: 2, digest: f251a12519bf4763501a59fe0158bd86d55b2aa227a6ed349e7f97487afbd6a1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/log/{aba}:
     get:
@@ -5017,10 +5033,10 @@ paths:
               example:
                 v: 1
                 first: 1
-                last: 233
+                last: 239
                 entries:
                 - {index: 1, term: 1, type: change, bytes: 48}
-                next: 234
+                next: 240
                 more: false
         default: {$ref: '#/components/responses/Problem'}
   /v1:
@@ -5075,16 +5091,17 @@ webhooks:
               type: events
               routing_number: '123000000'
               events:
-              - cursor: 54
-                index: 97
-                time: '2026-12-27T09:52:57.735Z'
-                kind: receiver.allowed
+              - cursor: 38
+                index: 71
+                time: '2026-12-27T12:12:38.603Z'
+                kind: transfer.returned
                 subject: T0000001
-                text: 'its account may be paid again: asked for by treasury, by user/admin'
-                fields: {item: 1, reason: asked for by treasury, by: user/admin}
+                text: the credit of $1.01 was returned with R03 (No Account/Unable to Locate Account), settled on 2026-12-27; item 1
+                fields: {code: R03, reason: No Account/Unable to Locate Account, side: credit, amount: 101, settled: '2026-12-27', item: 1, inbound: 1}
+                status: returned
                 transfer_id: T0000001
                 trace_number: '123000000000001'
-                id: 123000000-54
+                id: 123000000-38
       responses:
         2XX: {description: The receiver has taken the request. After any other answer it is sent again.}
   screening:
@@ -5120,9 +5137,9 @@ webhooks:
               type: screening
               routing_number: '123000013'
               transfers:
-              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T09:52:56.074Z',
+              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T12:12:37.244Z',
                 originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '7000012',
-                amount: 112, name: Goldie Locks, individual_id: T0000012, held_index: 8, held_why: it is being screened}
+                amount: 112, name: Goldie Locks, individual_id: T0000012, held_index: 8, held_why: the screening service has not answered yet}
       responses:
         2XX:
           description: The receiver has taken the request. After any other answer it is sent again.
@@ -5187,7 +5204,7 @@ webhooks:
                     batchControl: {id: '', serviceClassCode: 200, entryAddendaCount: 2, entryHash: 12300000, totalDebit: 0, totalCredit: 101,
                       companyIdentification: '1234567890', ODFIIdentification: 09100001, batchNumber: 1}
                   IATBatches: null
-                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: 0952,
+                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '1212',
                     fileIDModifier: A, immediateDestinationName: FABLE BANK, immediateOriginName: ACME ANVILS, referenceCode: ''}
                   fileControl: {id: '', batchCount: 4, blockCount: 2, entryAddendaCount: 8, entryHash: 49200000, totalDebit: 0, totalCredit: 102}
                 returns:
@@ -5227,17 +5244,17 @@ components:
             title: the payment was not accepted
             status: 422
             code: rejected
-            detail: 'rdfi: a routing number has exactly nine digits'
+            detail: 'rdfi: a routing number must have exactly nine digits'
             id: T0000002
             shard: '123000000'
             outcome: rejected
             index: 0
             line: 1
-            reason: 'rdfi: a routing number has exactly nine digits'
+            reason: 'rdfi: a routing number must have exactly nine digits'
             rule: check-digit
             field: rdfi
             errors:
-            - {rule: check-digit, field: rdfi, message: 'rdfi: a routing number has exactly nine digits'}
+            - {rule: check-digit, field: rdfi, message: 'rdfi: a routing number must have exactly nine digits'}
   schemas:
     Transfer:
       description: A payment to submit. The id is required unless the header Idempotency-Key gives it. A null means that the field is absent.
@@ -6129,6 +6146,8 @@ components:
         text: {type: string, description: 'A remark, or empty.'}
         payments: {$ref: '#/components/schemas/Money', description: The payments that it moves or decides.}
         dry_run: {type: boolean, description: True if nothing was changed.}
+        verb: {type: string, description: 'After an approval, the verb that was proposed.'}
+        next_step: {type: string, description: 'After an approval, what remains to be done. Absent if the change is complete.'}
     OpenItem:
       description: Money that has not moved as its sender expects, and needs an operator.
       type: object
@@ -6377,8 +6396,9 @@ components:
       required: [v, debit_cents, credit_cents, entries, id, name, window, state, batches, sha256, attempts, built_by, uploaded_at, upload_by,
         overdue, confirmation, confirm_by, modifier, creation_date, creation_time, size_bytes, encrypted_bytes, encrypted_sha256, addenda, lines,
         entry_hash, offsets, trace_start, settings_version, sealed_at, sealed_index, events_from, attempt, claimed_by, term, cancel_wanted, resolve,
-        abandoned_at, verified, pushing_since, sent_again, reason, evidence, totals_file, totals_of, waits_for, confirm_with, confirmed_at, confirmed_why,
-        answered_at, answer_reason, answer_inbound, returned, reconciled, requeued, requeued_from, requeued_into, batch_totals, waits, sent_bytes]
+        abandoned_at, verified, pushing_since, sent_again, reason, evidence, evidence_text, totals_file, totals_of, waits_for, confirm_with, confirmed_at,
+        confirmed_why, answered_at, answer_reason, answer_inbound, returned, reconciled, requeued, requeued_from, requeued_into, batch_totals,
+        waits, sent_bytes]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
         debit_cents: {type: integer, format: int64, description: 'The sum of the debits, in cents.'}
@@ -6463,6 +6483,9 @@ components:
         evidence:
           type: [string, 'null']
           description: How Shardgate knows that the bank has it.
+        evidence_text:
+          type: [string, 'null']
+          description: The same in plain words.
         totals_file:
           type: [integer, 'null']
           format: int64
@@ -7563,8 +7586,8 @@ components:
         node: {type: string, description: Its node.}
         role:
           type: string
-          enum: [leader, follower, standby]
-          description: Its role.
+          enum: [leader, follower, standby, voter]
+          description: Its role. Only a data directory says `voter`, because it cannot know who leads.
         match_index:
           type: [integer, 'null']
           format: int64
@@ -7575,8 +7598,73 @@ components:
           description: The number of entries that it lacks.
         state:
           type: string
-          enum: [ok, installing, rebuilding, unreachable]
-          description: Its state.
+          enum: [ok, installing, rebuilding, unreachable, offline]
+          description: Its state. Only a data directory says `offline`.
+        term:
+          type: [integer, 'null']
+          format: int64
+          description: Its Raft term. This key and those below are present for the answering node's replica. The command line adds them for each
+            replica that answers.
+        last_index:
+          type: [integer, 'null']
+          format: int64
+          description: The last index of its log.
+        commit_index:
+          type: [integer, 'null']
+          format: int64
+          description: Its commit index.
+        applied_index: {type: integer, format: int64, description: Its last applied index.}
+        lane: {type: integer, format: int64, description: The lane that it runs on.}
+        size_bytes:
+          type: [integer, 'null']
+          format: int64
+          description: The size of its log, rows and cached files. Only the command line asks for it.
+        size_is_partial: {type: boolean, description: 'Whether the replica was too large to count, so that `size_bytes` is a lower bound.'}
+    LeaderChange:
+      description: A change of a shard's leader, as a replica saw it.
+      type: object
+      required: [term, time, leader, from, cause, text]
+      properties:
+        term: {type: integer, format: int64, description: The Raft term.}
+        time: {type: string, format: date-time, description: When the replica learned of the new leader.}
+        leader: {type: string, description: The new leader.}
+        from:
+          type: [string, 'null']
+          description: The previous leader, if it is known.
+        cause:
+          type: string
+          enum: [unknown, startup, timeout, disconnected, handover, shutdown, drained, operator, pinned, preferred, spread, lane, slow, clock,
+            key, endpoint]
+          description: Why it changed. Only the previous leader knows every reason for a transfer, and other replicas may say `handover`.
+        text: {type: string, description: The cause in words.}
+    NextCutoff:
+      description: The next window to close.
+      type: object
+      required: [name, closes_at, pending]
+      properties:
+        name: {type: string, description: The window's name.}
+        closes_at: {type: string, format: date-time, description: Its cutoff.}
+        pending: {$ref: '#/components/schemas/Money', description: The shard's pending payments that are not held. Some may be due in a later
+            window.}
+    WaitingFile:
+      description: A file that is not at the bank yet, or a closed window whose files are not all built.
+      type: object
+      required: [file, state, window, upload_by, why]
+      properties:
+        file:
+          type: [integer, 'null']
+          format: int64
+          description: The file's number, or null for a window.
+        state: {type: string, description: 'The file''s state, or `closed` for a window.'}
+        entries: {type: integer, format: int64, description: The number of entries in the file.}
+        debit_cents: {type: integer, format: int64, description: Its total debits.}
+        credit_cents: {type: integer, format: int64, description: Its total credits.}
+        window: {type: string, description: The day and name of its window.}
+        upload_by:
+          type: [string, 'null']
+          format: date-time
+          description: When it must be at the bank.
+        why: {type: string, description: Why it waits.}
     Upload:
       description: An upload in progress.
       type: object
@@ -7665,7 +7753,7 @@ components:
       description: One shard. The keys that come from its settings are absent until it has them.
       type: object
       required: [v, routing_number, leader, term, commit_index, applied_index, replicas, next_window, uploads, pending, held, totals, overdue,
-        holds, endpoint_class, endpoint_class_since, endpoint_class_why]
+        holds, endpoint_class, endpoint_class_since, endpoint_class_why, node, zone, next_cutoff, waiting, waiting_count, leader_changes]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
         routing_number: {type: string, pattern: '^[0-9]{9}$', description: Its routing number.}
@@ -7721,6 +7809,26 @@ components:
           type: array
           items: {$ref: '#/components/schemas/ShardStream'}
           description: Its streams.
+        node:
+          type: [string, 'null']
+          description: The node that answered.
+        zone:
+          type: [string, 'null']
+          description: The time zone of its windows.
+        next_cutoff:
+          anyOf:
+          - {$ref: '#/components/schemas/NextCutoff'}
+          - {type: 'null'}
+          description: The next window to close.
+        waiting:
+          type: array
+          items: {$ref: '#/components/schemas/WaitingFile'}
+          description: The oldest 20 files that are not at the bank yet.
+        waiting_count: {type: integer, format: int64, description: The number of all such files.}
+        leader_changes:
+          type: [array, 'null']
+          items: {$ref: '#/components/schemas/LeaderChange'}
+          description: The last 8 leader changes, newest first, or null if their record is damaged.
     Leader:
       description: A shard's leader.
       type: object
@@ -8428,6 +8536,8 @@ components:
         proposal: {type: string, description: The id of the proposal that a second person must approve.}
         role: {$ref: '#/components/schemas/Role', description: The role needed to apply it. Only in a check.}
         four_eyes: {type: boolean, description: Whether applying it needs a second person. Only in a check.}
+        verb: {type: string, description: 'After an approval, the verb that was proposed.'}
+        next_step: {type: string, description: 'After an approval, what remains to be done. Absent if the change is complete.'}
     ConfigVersion:
       description: A version of the configuration.
       type: object
