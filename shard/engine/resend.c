@@ -22,8 +22,8 @@ void resend_after(struct group *g, struct peer *p, uint64_t last_index)
     if (last_index >= match || FAULT_BUG("lost-entries-not-resent")) {
         return;
     }
-    LOG(REPLICA_LOST_ENTRIES, &g->scope, "node=%" PRIu64 " acknowledged=%" PRIu64 " has=%" PRIu64, p->node,
-        match, last_index);
+    LOG(REPLICA_LOST_ENTRIES, &g->scope, "follower=%" PRIu64 " acknowledged=%" PRIu64 " has=%" PRIu64,
+        p->node, match, last_index);
     group_wake(g);
     guard_g6_forget_match(&g->raft, p->node);
     p->resend = (struct resend){.upto = match > p->resend.upto ? match : p->resend.upto};

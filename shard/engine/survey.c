@@ -150,7 +150,7 @@ static void warn_of_missing(struct survey *s)
     if (!s->has_warned && !s->has_floor && missing != 0 &&
         loop_now_ms(g->o.loop) - s->began_ms >= g->o.election_timeout_ms + g->o.patience_ms) {
         s->has_warned = true;
-        LOG(REPLICA_AWAITS_VOTERS, &g->scope, "node=%d", __builtin_ffs((int)missing));
+        LOG(REPLICA_AWAITS_VOTERS, &g->scope, "voter=%d", __builtin_ffs((int)missing));
     }
 }
 
@@ -222,8 +222,7 @@ static void recv_answer(struct survey *s, uint64_t from, const struct message_co
     s->answered |= m->is_new ? 0 : bit_of(from);
     s->absent |= m->is_new ? bit_of(from) : 0;
     uint32_t needed = needed_nodes(s);
-    if (needed == 0 ||
-        missing_nodes(s) != 0) { /* None is needed while nobody knows a configuration. */
+    if (needed == 0 || missing_nodes(s) != 0) { /* None is needed while nobody knows a configuration. */
         ask(s, needed & ~needed_before & ~s->answered);
     } else if (!s->is_second_round) {
         begin_round(s, true);
@@ -262,14 +261,16 @@ void group_receive_absent(struct kv *kv, struct transport *transport, uint64_t f
 {
     struct log_hard_state hard_state;
     struct kv_txn *txn;
-    if (m->kind != MESSAGE_COMPARE || m->compare.kind != COMPARE_TAIL_QUESTION || kv_begin(kv, false, &txn) != SG_OK) {
+    if (m->kind != MESSAGE_COMPARE || m->compare.kind != COMPARE_TAIL_QUESTION ||
+        kv_begin(kv, false, &txn) != SG_OK) {
         return; /* A question is repeated. */
     }
     bool is_absent = log_hard_state_get(kv, txn, m->group, &hard_state) == SG_NOTFOUND;
     kv_abort(kv, txn);
     if (is_absent) {
         struct message answer = {.kind = MESSAGE_COMPARE, .group = m->group};
-        answer.compare = (struct message_compare){.kind = COMPARE_TAIL_ANSWER, .state = m->compare.state, .is_new = true};
+        answer.compare =
+            (struct message_compare){.kind = COMPARE_TAIL_ANSWER, .state = m->compare.state, .is_new = true};
         transport_send(transport, from, &answer);
     }
 }

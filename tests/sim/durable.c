@@ -100,7 +100,12 @@ static enum sg_err seam_flush(void *impl)
 {
     struct sim_lane *l = impl;
     enum sg_err err = may_write(l, "flush");
-    return err == SG_OK ? l->durable->journal.ops->flush(l->durable->journal.impl) : err;
+    err = err == SG_OK ? l->durable->journal.ops->flush(l->durable->journal.impl) : err;
+    if (err == SG_OK && l->store_is_at_work) {
+        mem_disk_settle(
+            l->durable->disk); /* The store's thread begins a journal, and waits for this flush. */
+    }
+    return err;
 }
 
 static void seam_close(void *impl)
