@@ -96,9 +96,11 @@ static enum sg_err file_write(void *impl, uint64_t at, struct span data)
     CHECK(at % DISK_SECTOR_BYTES == 0);
     CHECK(data.n % DISK_SECTOR_BYTES == 0);
     CHECK(at + data.n <= f->size);
-    /* From the end: a process that is killed between two steps leaves the first sector as it was. */
+    /* From the end: a process that is killed between two steps leaves the first sector as it was. A kill also
+     * interrupts a write to the cache between any two pages, so there that sector is a step of its own. */
     for (size_t end = data.n; end > 0;) {
         size_t from = (end - 1) / WRITE_STEP_BYTES * WRITE_STEP_BYTES;
+        from = from == 0 && f->direct_fd < 0 && end > DISK_SECTOR_BYTES ? DISK_SECTOR_BYTES : from;
         if (!write_all(f, at + from, data.p + from, end - from)) {
             return failed(f, "write");
         }

@@ -50,7 +50,7 @@ enum sg_err replay_note_marked(struct kv *kv, struct kv_txn *txn, uint64_t epoch
 
 enum sg_err replay_known_marked(struct kv *kv, struct kv_txn *txn, uint64_t *epoch, uint64_t *number)
 {
-    struct span marked;
+    struct span marked = SPAN_NONE;
     enum sg_err err = replay_known(kv, txn, epoch, number);
     err = err == SG_OK ? meta_get(kv, txn, META_MARKED, &marked) : err;
     return err == SG_OK && (marked.n != 8 || be64_get(marked.p) != *epoch) ? SG_NOTFOUND : err;

@@ -55,7 +55,7 @@ static uint64_t snapshots_needed(void)
     cluster_set_filter(c, NULL, NULL);
     load(c, leader, 3);
     assert_true(cluster_settle(c, 60000));
-    assert_in_range(log_length(c, leader), 1, 3 * TRAILING_ENTRIES_MIN + 50);
+    assert_in_range(log_length(c, leader), 1, 3ull * TRAILING_ENTRIES_MIN + 50);
     uint64_t count = cluster_status(c, follower).snapshots_installed;
     assert_null(cluster_violation(c));
     cluster_free(c);
@@ -88,7 +88,7 @@ static void the_log_is_kept_within_limits(void **state)
         } else {
             cluster_stop(c, follower);
         }
-        cluster_advance(c, cause == RECEIVER_GONE ? 2 * SNAPSHOT_INSTALL_WAIT_MS : 1000);
+        cluster_advance(c, cause == RECEIVER_GONE ? 2ull * SNAPSHOT_INSTALL_WAIT_MS : 1000);
         assert_true(cluster_status(c, leader).first_index > first);
         cluster_free(c);
     }
