@@ -211,8 +211,13 @@ static bool is_verified_without_node_3(uint32_t voters)
         group_receive_absent(&r->kv, &empty->transport, 1, &m);
         assert_null(rig_take(empty, MESSAGE_COMPARE)); /* That store has one. */
         group_receive_absent(&empty->kv, &empty->transport, 1, &m);
-        m.compare = (struct message_compare){.kind = COMPARE_TAIL_ANSWER, .term = 3, .index = 2, .index_term = 3,
-            .state = m.compare.state, .voters = voters, .learners = THREE & ~voters};
+        m.compare = (struct message_compare){.kind = COMPARE_TAIL_ANSWER,
+                                             .term = 3,
+                                             .index = 2,
+                                             .index_term = 3,
+                                             .state = m.compare.state,
+                                             .voters = voters,
+                                             .learners = THREE & ~voters};
         rig_receive(r, 2, &m);
         assert_false(grants(r, 4, 2));
         rig_receive(r, 3, rig_take(empty, MESSAGE_COMPARE));
