@@ -8,6 +8,7 @@
  *   KV_META  'd' group(8)       ->  applied(8) why
  *   KV_META  'l' group(8)       ->  last(8) term(8) why
  *   KV_META  'o' group(8)       ->  index(8): entries before it are of an older log
+ *   KV_META  'u' group(8)       ->  nothing: the log is unverified
  *   KV_META  'n' name           ->  value
  *   KV_META  'c' name           ->  a copy of it
  *   KV_META  'f' ...            see kept.c
@@ -18,6 +19,7 @@
 #include <string.h>
 
 #include "proto/base/limits.h"
+#include "proto/base/logger.h"
 
 #define ENTRY_KEY_SIZE 16
 #define ENTRY_HEAD_SIZE 9
@@ -275,10 +277,49 @@ enum sg_err log_hard_state_put(struct kv *kv, struct kv_txn *txn, uint64_t group
     return err == SG_OK ? kv_put(kv, txn, KV_LOG, copy_key(key, group), span_of(value, sizeof(value))) : err;
 }
 
+/* Both records are written and removed in one transaction, so a sound copy is as new as the record was. */
+static enum sg_err repair_from_copy(struct kv *kv, struct kv_txn *txn, struct span key, struct span copy)
+{
+    if (key.n != 8 || copy.n != HARD_STATE_SIZE) {
+        return SG_OK;
+    }
+    uint64_t group = be64_get(key.p) & ~HARD_STATE_COPY;
+    uint8_t value[HARD_STATE_SIZE];
+    memcpy(value, copy.p, sizeof(value));
+    struct log_hard_state stored;
+    enum sg_err err = log_hard_state_get(kv, txn, group, &stored);
+    if (err != SG_CORRUPT) {
+        return err == SG_NOTFOUND ? SG_OK : err;
+    }
+    const struct log_scope scope = {.group = (uint32_t)group, .has_group = 1};
+    LOG(REPLICA_VOTE_REPAIRED, &scope, "store=%s", kv->name);
+    uint8_t buffer[META_KEY_SIZE];
+    return kv_put(kv, txn, KV_META, meta_key(buffer, 'h', group), span_of(value, sizeof(value)));
+}
+
+/* Walk the copies, because a record with a damaged key is not found under its group. */
+static enum sg_err repair_from_copies(struct kv *kv, struct kv_txn *txn)
+{
+    static const uint8_t prefix[1] = {HARD_STATE_COPY >> 56};
+    struct kv_cursor c;
+    enum sg_err err;
+    kv_cursor_init(&c, kv, txn, KV_LOG, span_of(prefix, sizeof(prefix)));
+    while ((err = kv_next(&c)) == SG_OK || (err == SG_CORRUPT && c.key.n > 0)) {
+        err = err == SG_OK ? repair_from_copy(kv, txn, c.key, c.value) : SG_OK;
+        if (err != SG_OK) {
+            break;
+        }
+    }
+    kv_cursor_release(&c);
+    return err == SG_NOTFOUND || err == SG_CORRUPT ? SG_OK
+                                                   : err; /* Whoever opens a group reports its damage. */
+}
+
 enum sg_err log_hard_states_keep(struct kv *kv, struct kv_txn *txn)
 {
     struct bytes groups = BYTES_NONE;
-    enum sg_err err = log_groups(kv, txn, &groups);
+    enum sg_err err = repair_from_copies(kv, txn);
+    err = err == SG_OK ? log_groups(kv, txn, &groups) : err;
     for (size_t i = 0; err == SG_OK && i < groups.n; i += sizeof(uint64_t)) {
         uint8_t key[META_KEY_SIZE];
         uint64_t group;
@@ -462,6 +503,27 @@ enum sg_err log_loss_del(struct kv *kv, struct kv_txn *txn, uint64_t group)
     return kv_del(kv, txn, KV_META, meta_key(key, 'l', group));
 }
 
+enum sg_err log_unverified_get(struct kv *kv, struct kv_txn *txn, uint64_t group, bool *is_unverified)
+{
+    uint8_t key[META_KEY_SIZE];
+    struct span value = SPAN_NONE;
+    enum sg_err err = kv_get(kv, txn, KV_META, meta_key(key, 'u', group), &value);
+    *is_unverified = err != SG_NOTFOUND;
+    return err == SG_NOTFOUND || err == SG_CORRUPT ? SG_OK : err;
+}
+
+enum sg_err log_unverified_put(struct kv *kv, struct kv_txn *txn, uint64_t group)
+{
+    uint8_t key[META_KEY_SIZE];
+    return kv_put(kv, txn, KV_META, meta_key(key, 'u', group), span_str(""));
+}
+
+enum sg_err log_unverified_del(struct kv *kv, struct kv_txn *txn, uint64_t group)
+{
+    uint8_t key[META_KEY_SIZE];
+    return kv_del(kv, txn, KV_META, meta_key(key, 'u', group));
+}
+
 /* An entry whose key rotted stands elsewhere, perhaps it was the last one. */
 static void drop_note(struct span key, bool is_damaged, uint64_t *next, uint64_t *strays)
 {
@@ -499,7 +561,7 @@ enum sg_err log_forget(struct kv *kv, struct kv_txn *txn, uint64_t group)
 {
     uint8_t key[META_KEY_SIZE];
     enum sg_err err = kv_del(kv, txn, KV_LOG, copy_key(key, group));
-    for (const char *kind = "mdloh"; err == SG_OK && *kind != '\0'; kind++) {
+    for (const char *kind = "mdlouh"; err == SG_OK && *kind != '\0'; kind++) {
         err = kv_del(kv, txn, KV_META, meta_key(key, *kind, group));
     }
     return err;

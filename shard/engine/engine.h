@@ -162,15 +162,25 @@ struct rebuild {
     uint64_t helped;   /* Of a leader: the owner is to hear that this node gets our rows; 0: no. */
 };
 
+/* resend.c: entries that a follower acknowledged and may no longer have. */
+struct resend {
+    unsigned rejections; /* Of acknowledged entries, since the follower last confirmed them. */
+    uint64_t since_ms;   /* Loop time of the first of these. */
+    uint64_t upto;       /* It lost entries, and is behind until it has this one again; 0: it lost none. */
+};
+
 struct peer {
     uint64_t node;
     uint64_t read_round; /* It was of our term when it heard of this one. */
     uint64_t heard_ms;   /* Loop time of its last AppendEntries result; 0: never. */
     struct compared compared;
+    struct resend resend;
     bool rebuilding; /* It wants our rows, and has not told of a state like ours since. */
     bool is_new;     /* And never had any. */
     bool distrusted; /* By a person; until it says that it wants our rows. */
     struct snapshot_sender *sender;
+    uint64_t
+        kept_from; /* It was sent a snapshot, and needs the log from this index on; 0: none is kept for it. */
     struct message_beat beat; /* That stands for it, since it has agreed to sleep; epoch 0: none does. */
 };
 
@@ -202,6 +212,7 @@ struct apply_job;
 struct snapshot_stage;
 struct install_job;
 struct mark_job;
+struct survey;
 
 struct group {
     struct group_options o;
@@ -268,6 +279,7 @@ struct group {
 
     /* A log that was lost (salvage.c): of entries up to loss_last, 0: nothing is missing. */
     uint64_t loss_last, loss_term;
+    struct survey *survey; /* The journal may have lost its end (survey.c); NULL: the log is verified. */
 
     /* Role. */
     uint64_t ready_index; /* A leader's first own entry: role_is_ready() (I-8). */
@@ -381,14 +393,27 @@ void send_drop(struct group *g);
 void sleep_step(struct group *g, const struct raft_event *e);
 /* Behind a leader's TIMEOUT, and so behind its heartbeats: if there is nothing to do, all replicas are to sleep. */
 void sleep_order(struct group *g);
+/* Behind a TIMEOUT: a follower that cannot campaign wakes the leader under which it slept, or it would stay without one. */
+void sleep_call_leader(struct group *g);
 void sleep_receive(struct group *g, uint64_t from, const struct message_sleep *m);
 /* A group that sleeps wakes, if it has a reason. */
 void sleep_look(struct group *g);
+/* Is the connection to this node known to be down? false where no lane tells. */
+bool sleep_is_unlinked(const struct group *g, uint64_t node);
 /* Is this node connected to those of all other voters? false also where no lane tells. */
 bool sleep_are_voters_linked(const struct group *g);
 /* Of a leader: does a living replica owe an answer to the heartbeat of that time, or to the order to sleep? */
 bool sleep_awaits_answer(const struct group *g, uint64_t since_ms);
 void sleep_stop(struct group *g);
+
+/* --- resend.c ------------------------------------------------------------- */
+
+/* On a leader, before libraft sees the result: detect that the follower has lost acknowledged entries. */
+void resend_note_result(struct group *g, struct peer *p, const struct message_append_entries_result *r);
+/* On a leader: the follower's log ends at last_index. If it had acknowledged more, send that again. */
+void resend_after(struct group *g, struct peer *p, uint64_t last_index);
+/* On a leader: return whether the follower still lacks entries that it lost. */
+bool resend_is_pending(const struct group *g, const struct peer *p);
 
 /* --- read.c --------------------------------------------------------------- */
 
@@ -434,9 +459,21 @@ void compare_helped(struct group *g, struct peer *p);
 /* Has this leader counted its rows since it heard of others, and found them right? */
 bool compare_has_counted(const struct group *g);
 
+/* --- survey.c ------------------------------------------------------------- */
+
+/* Start verifying the log. Call once, after START. */
+void survey_open(struct group *g);
+void survey_stop(struct group *g);
+/* Look at every message first. Return true if nobody else may handle it. */
+bool survey_receive(struct group *g, uint64_t from, const struct message *m);
+/* Return whether this replica may vote for a candidate with this last entry. */
+bool survey_may_vote(const struct group *g, uint64_t last_index, uint64_t last_term);
+/* End the survey if the log has caught up. Call after the turn's writes are with the writer. */
+void survey_look(struct group *g);
+
 /* --- salvage.c ------------------------------------------------------------ */
 
-/* It has lost what it acknowledged: it does not stand for election. */
+/* It may have lost what it acknowledged: it does not stand for election. */
 bool salvage_is_mute(const struct group *g);
 /* May it vote for somebody with this last entry? */
 bool salvage_may_vote(const struct group *g, uint64_t last_index, uint64_t last_term);

@@ -186,6 +186,10 @@ MUST_USE enum sg_err group_open(const struct group_options *options, struct grou
  * order, from a term long gone. m is borrowed. */
 void group_receive(struct group *g, uint64_t from, const struct message *m);
 
+/* A message of a group that does not run on this node. If kv has nothing of the group either, say so to a replica that
+ * is verifying its log. */
+void group_receive_absent(struct kv *kv, struct transport *transport, uint64_t from, const struct message *m);
+
 /* A command on its way through the log. Caller-allocated; the caller's again in
  * done(), which is called exactly once, never before group_propose() returns. */
 struct proposal {
@@ -311,7 +315,7 @@ struct group_replica {
     uint64_t match_index; /* Known to the leader only; else 0. */
     bool is_recent;       /* Heard within an election timeout (leader only). */
     bool installing;      /* A snapshot is on its way to it (leader only). */
-    bool is_rebuilding;   /* Its rows were wrong, and it gets ours (leader only), */
+    bool is_rebuilding;   /* It gets our rows, or entries that it lost (leader only), */
     bool is_new;          /* or it never had any. */
     bool is_distrusted;   /* By a person, and it has not said yet that it wants ours (leader only). */
     bool differs;         /* Its rows are others than ours (leader only), */

@@ -56,6 +56,9 @@ static void follow_role(struct group *g, unsigned state, const struct role *befo
          * first proposal; whichever, it is at the log's end. */
         const struct cache_entry *last = cache_get(&g->cache, g->last_index);
         g->ready_index = last != NULL && last->term == g->raft.current_term ? g->last_index : 0;
+        for (size_t i = 0; i < g->peers_count; i++) {
+            g->peers[i].resend = (struct resend){0};
+        }
         g->elections++;
         g->scope.term = g->raft.current_term;
         if (g->lost_ms == 0) {
@@ -284,6 +287,7 @@ static uint64_t step_what_is_due(struct group *g)
         struct event e = {.raft.type = RAFT_TIMEOUT};
         (void)turn_step(g, &e);
         sleep_order(g);
+        sleep_call_leader(g);
     }
     return installed;
 }
@@ -369,6 +373,7 @@ void turn_stop(struct group *g)
     sleep_stop(g);
     scrub_stop(g);
     rebuild_stop(g);
+    survey_stop(g);
     send_drop(g);
     persist_drop(g);
     lose_proposals(g);
@@ -395,6 +400,7 @@ void turn_run(struct task *task)
         store_and_send(g);
     }
     if (!g->stopped) {
+        survey_look(g);
         apply_start(g);
         apply_inherit(g);
         snapshot_take_maybe(g);
