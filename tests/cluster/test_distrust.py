@@ -56,7 +56,7 @@ def test_a_person_names_the_wrong_one():
         c.hashes_equal(A)
         events = c.ask("events", A)["events"]
         check(any("its clock was in its rows" in str(e) and wrong.name in str(e) for e in events), f"events: {events}")
-        told = sum("had diverged" in str(e) for e in events)
+        told = sum("had bad data" in str(e) for e in events)
         same(told, 1, "alerts about one rebuild")
         until("nothing is left to say", lambda: not attention(c, c.leader(A)))
         away.start()

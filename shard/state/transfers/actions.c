@@ -55,6 +55,10 @@ static const char *attempt_refusal(const struct payment_facts *f, const char *su
 {
     const unsigned unanswered = AT_BANK | IN(SCHEDULED) | IN(HELD) | IN(SENDING);
     const struct ach_reason *reason = attempt.return_reason;
+    if (attempt.is_dishonored) {
+        return "the return of its last retry is dishonored, so the receiver would pay twice. Cancel the "
+               "dishonor first, if it has not been sent";
+    }
     if (attempt.status == PAYMENT_RETURNED && is_code(reason, "R08")) {
         return f->has_consent ? NULL
                               : arena_printf(a,
@@ -84,7 +88,7 @@ static const char *attempt_refusal(const struct payment_facts *f, const char *su
 
 static const char *retry_refusal(const struct payment_facts *f, enum payment_status s, struct arena *a)
 {
-    const char *why = attempt_refusal(f, "it", (struct retry_facts){s, f->return_reason}, a);
+    const char *why = attempt_refusal(f, "it", (struct retry_facts){s, f->return_reason, false}, a);
     for (size_t i = 0; why == NULL && i < RETRIES_MAX; i++) {
         why =
             payment_is_live(f->retries[i].status) ? attempt_refusal(f, "its retry", f->retries[i], a) : NULL;

@@ -155,7 +155,8 @@ static enum sg_err read_status(const struct fact_reader *r, uint64_t seq, uint64
     }
     err = read_return(r, &row, &f);
     if (err == SG_OK) {
-        *out = (struct retry_facts){payment_status(&f), f.return_reason};
+        *out = (struct retry_facts){payment_status(&f), f.return_reason,
+                                    payment_is_live(f.dishonor) && !f.is_contested};
     }
     return err;
 }
@@ -181,8 +182,8 @@ static enum sg_err read_next_retry(const struct fact_reader *r, const struct tra
 enum sg_err facts_of_payment(const struct fact_reader *r, const struct transfer_row *row,
                              struct payment_facts *out)
 {
-    struct retry_facts reversal = {PAYMENT_NONE, NULL};
-    struct retry_facts replacement = {PAYMENT_NONE, NULL};
+    struct retry_facts reversal = {.status = PAYMENT_NONE};
+    struct retry_facts replacement = {.status = PAYMENT_NONE};
     enum sg_err err = read_return(r, row, out);
     err = err == SG_OK ? read_status(r, row->reversed_by, 0, &reversal) : err;
     for (size_t i = 0; err == SG_OK && i < RETRIES_MAX; i++) {

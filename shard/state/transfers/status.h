@@ -61,6 +61,7 @@ struct file_facts {
 struct retry_facts {
     enum payment_status status;
     const struct ach_reason *return_reason;
+    bool is_dishonored; /* A dishonor of its return is waiting or sent, and not contested. */
 };
 
 struct payment_facts {

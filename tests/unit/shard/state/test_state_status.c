@@ -149,15 +149,15 @@ static void repairs_exclude_each_other(void **state)
         } cases[] = {
             {ACTION_REVERSE, {UPLOADED, .reversal = s}},
             {ACTION_REVERSE, {UPLOADED, .dishonor = s}},
-            {ACTION_REVERSE, {UPLOADED, .retries = {{s, NULL}}}},
+            {ACTION_REVERSE, {UPLOADED, .retries = {{s, NULL, false}}}},
             {ACTION_RETRY, {RETURNED("R01"), .dishonor = s}},
             {ACTION_RETRY, {RETURNED("R01"), .reversal = s}},
             {ACTION_RETRY, {RETURNED("R01"), .replacement = s}},
             {ACTION_CORRECT, {RETURNED("R03"), .has_noc = true, .dishonor = s}},
             {ACTION_CORRECT, {RETURNED("R03"), .has_noc = true, .replacement = s}},
             {ACTION_DISHONOR, {RETURNED("R03"), .replacement = s}},
-            {ACTION_DISHONOR, {RETURNED("R01"), .retries = {{PAYMENT_NONE, NULL}, {s, NULL}}}},
-            {ACTION_DISHONOR_EXCEPTION, {UPLOADED, .retries = {{s, NULL}}}},
+            {ACTION_DISHONOR, {RETURNED("R01"), .retries = {{PAYMENT_NONE, NULL, false}, {s, NULL, false}}}},
+            {ACTION_DISHONOR_EXCEPTION, {UPLOADED, .retries = {{s, NULL, false}}}},
         };
         for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
             assert_int_equal(allows(cases[i].action, cases[i].facts),
@@ -170,14 +170,15 @@ static void repairs_exclude_each_other(void **state)
 static void return_codes_decide(void **state)
 {
     (void)state;
-    const struct retry_facts unpaid = {PAYMENT_RETURNED, ach_reason_of(span_str("R09"))};
-    const struct retry_facts closed = {PAYMENT_RETURNED, ach_reason_of(span_str("R02"))};
+    const struct retry_facts unpaid = {PAYMENT_RETURNED, ach_reason_of(span_str("R09")), false};
+    const struct retry_facts closed = {PAYMENT_RETURNED, ach_reason_of(span_str("R02")), false};
     REFUSES(ACTION_RETRY, RETURNED("R02"));
     ALLOWS(ACTION_RETRY, RETURNED("R01"), .fetches_returns = true, .retries = {unpaid});
     REFUSES(ACTION_RETRY, RETURNED("R01"), .retries = {closed});
+    REFUSES(ACTION_RETRY, RETURNED("R01"), .retries = {{PAYMENT_RETURNED, unpaid.return_reason, true}});
     REFUSES(ACTION_RETRY, RETURNED("R01"), .retries = {unpaid, unpaid});
-    REFUSES(ACTION_RETRY, RETURNED("R01"), .fetches_returns = true, .retries = {{PAYMENT_SENT, NULL}});
-    REFUSES(ACTION_RETRY, RETURNED("R01"), .retries = {{PAYMENT_REJECTED, NULL}});
+    REFUSES(ACTION_RETRY, RETURNED("R01"), .fetches_returns = true, .retries = {{PAYMENT_SENT, NULL, false}});
+    REFUSES(ACTION_RETRY, RETURNED("R01"), .retries = {{PAYMENT_REJECTED, NULL, false}});
     REFUSES(ACTION_CORRECT, RETURNED("R01"), .has_noc = true);
     REFUSES(ACTION_CORRECT, RETURNED("R10"), .has_noc = true);
 }
@@ -186,13 +187,13 @@ static void consent_and_corrections(void **state)
 {
     (void)state;
     const struct retry_facts waiting[] = {
-        {PAYMENT_SCHEDULED, NULL}, {PAYMENT_HELD, NULL}, {PAYMENT_SENDING, NULL}};
+        {PAYMENT_SCHEDULED, NULL, false}, {PAYMENT_HELD, NULL, false}, {PAYMENT_SENDING, NULL, false}};
     REFUSES(ACTION_RETRY, RETURNED("R08"));
     ALLOWS(ACTION_RETRY, RETURNED("R08"), .has_consent = true);
     REFUSES(ACTION_RETRY, RETURNED("R07"), .has_consent = true);
     ALLOWS(ACTION_CORRECT, RETURNED("R11"));
     REFUSES(ACTION_CORRECT, RETURNED("R03"));
-    REFUSES(ACTION_CORRECT, RETURNED("R03"), .has_noc = true, .retries = {{PAYMENT_SENT, NULL}});
+    REFUSES(ACTION_CORRECT, RETURNED("R03"), .has_noc = true, .retries = {{PAYMENT_SENT, NULL, false}});
     for (size_t i = 0; i < sizeof waiting / sizeof waiting[0]; i++) {
         ALLOWS(ACTION_RETRY, RETURNED("R01"), .retries = {waiting[i]});
         REFUSES(ACTION_RETRY, RETURNED("R01"), .fetches_returns = true, .retries = {waiting[i]});

@@ -265,7 +265,7 @@ static const struct {
     {REQUEST_WINDOWS_CLOSE,
      "{\"outcome\":\"done\",\"index\":9,\"file\":0,\"window\":\"M1\",\"text\":\"\"}",
      {"windows", "close", "231380104", NULL},
-     "Window M1 is closed. See its files with 'shardgate files list 231380104'.\n"},
+     "Window M1 is closed. If it had payments, see their files with 'shardgate files list 231380104'.\n"},
     {REQUEST_WINDOWS_RELEASE,
      "{\"outcome\":\"done\",\"index\":9,\"file\":0,\"text\":\"\"}",
      {"windows", "release", "231380104", NULL},
