@@ -204,6 +204,12 @@ bool args_number(const char *text, uint64_t *out)
     return rest != NULL && *rest == '\0';
 }
 
+const char *args_implied_unit(const char *duration)
+{
+    uint64_t n;
+    return args_number(duration, &n) ? "s" : "";
+}
+
 bool args_duration(const char *text, uint32_t *out_ms)
 {
     static const struct {

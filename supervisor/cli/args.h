@@ -31,6 +31,8 @@ MUST_USE enum sg_err args_parse(int argc, char *const *argv, struct args *out, c
 
 /* "500ms", "10s", "2m", "3h", "4d" or a number of seconds; at least 1 ms, at most 49 days. */
 MUST_USE bool args_duration(const char *text, uint32_t *out_ms);
+/* What to print after a duration as it was typed: "s" if it is a bare number of seconds, otherwise "". */
+const char *args_implied_unit(const char *duration);
 /* A decimal number of at most 19 digits and nothing else. */
 MUST_USE bool args_number(const char *text, uint64_t *out);
 

@@ -75,13 +75,18 @@ void questions_release(struct question *questions, size_t count)
     }
 }
 
-/* A cause without the routing number in it: two shards may have the same. */
+static void error_text(const struct question *q, char *out, size_t size)
+{
+    (void)span_cstr(q->reply.text.n == 0 ? span_str(sg_err_text(q->reply.err)) : q->reply.text, out, size);
+}
+
+/* A cause without the routing number in it: two shards may have the same. Only for comparing, never shown. */
 static void cause_text(const struct question *q, char *out, size_t size)
 {
     char aba[ABA_TEXT_SIZE];
     char *at;
 
-    (void)span_cstr(q->reply.text.n == 0 ? span_str(sg_err_text(q->reply.err)) : q->reply.text, out, size);
+    error_text(q, out, size);
     (void)aba_text(q->request.routing_number, aba);
     while (q->request.routing_number.n != 0 && (at = strstr(out, aba)) != NULL) {
         memcpy(at, "it       ", ABA_TEXT_SIZE - 1);
@@ -123,9 +128,10 @@ static void fail_together(const struct cli *c, const struct question *questions,
         n++;
     }
     bytes_append(&names, "", 1);
-    cause_text(&questions[first], text, sizeof text);
-    (void)cli_fail(c, CLI_FAILED, "%zu of %zu shards did not respond (%s%s): %s", n, count,
-                   (const char *)names.p, n > SHARDS_NAMED ? ", ..." : "", text);
+    error_text(&questions[first], text, sizeof text);
+    (void)cli_fail(c, CLI_FAILED, "%zu of %zu shards did not respond (%s%s)%s: %s", n, count,
+                   (const char *)names.p, n > SHARDS_NAMED ? ", ..." : "",
+                   n > 1 ? ", all for the same reason as the first" : "", text);
     bytes_release(&names);
 }
 

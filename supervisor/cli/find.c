@@ -85,8 +85,8 @@ static void search_note(struct search *s, const struct question *q)
 }
 
 /* is_nowhere: set if no shard has it, of which nothing is said then; NULL: it is. */
-static enum cli_exit search_end(struct cli *c, const struct search *s, size_t shards_count, const char *value,
-                                struct aba *out, bool *is_nowhere)
+static enum cli_exit search_end(struct cli *c, const struct search *s, size_t shards_count,
+                                enum request_kind kind, const char *value, struct aba *out, bool *is_nowhere)
 {
     char one[ABA_TEXT_SIZE];
     char two[ABA_TEXT_SIZE];
@@ -107,7 +107,10 @@ static enum cli_exit search_end(struct cli *c, const struct search *s, size_t sh
         return CLI_FAILED;
     }
     if (s->found_count == 0) {
-        return cli_fail_as(c, SG_NOTFOUND, "no shard has %s (%zu searched)", value, shards_count);
+        return cli_fail_as(c, SG_NOTFOUND, "no shard has %s %s (searched %zu shard%s). Check the spelling",
+                           kind == REQUEST_FILES_SHOW ? "a file with the name or number"
+                                                      : "a payment with the ID",
+                           value, shards_count, shards_count == 1 ? "" : "s");
     }
     *out = s->found[0];
     return CLI_DONE;
@@ -141,7 +144,7 @@ enum cli_exit cli_find_or(struct cli *c, enum request_kind kind, const char *nam
         search_note(&s, &questions[i]);
     }
     if (status == CLI_DONE || s.found_count > 0) {
-        status = search_end(c, &s, count, value, out, is_nowhere);
+        status = search_end(c, &s, count, kind, value, out, is_nowhere);
     }
     questions_release(questions, count);
     return status;

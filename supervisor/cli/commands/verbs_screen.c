@@ -10,11 +10,10 @@
 static json_t *held_text(const struct cli *c)
 {
     const char *ttl = c->args.option[OPTION_TTL] != NULL ? c->args.option[OPTION_TTL] : "4h";
-    return strcmp(ttl, "never") == 0
-               ? json_string("held until an operator releases or cancels it")
-               : json_sprintf(
-                     "held for %s, then sent in the next window (use '--ttl never' to hold it indefinitely)",
-                     ttl);
+    return strcmp(ttl, "never") == 0 ? json_string("held until an operator releases or cancels it")
+                                     : json_sprintf("held for %s%s, then sent in the next window (use '--ttl "
+                                                    "never' to hold it indefinitely)",
+                                                    ttl, args_implied_unit(ttl));
 }
 
 static json_t *result_json(const struct cli *c, const char *id, const struct question *q)
@@ -77,7 +76,9 @@ static enum cli_exit check_named(struct cli *c)
     }
     if (given[OPTION_DRY_RUN] != NULL || given[OPTION_RESTORED] != NULL || given[OPTION_ORIGINATOR] != NULL ||
         given[OPTION_SUBMITTED_FILE] != NULL) {
-        return cli_fail(c, CLI_USAGE, "--dry-run and the filters need --all");
+        return cli_fail(c, CLI_USAGE,
+                        "--dry-run and the filters need --all. Add --all and omit the payment IDs, or remove "
+                        "those options");
     }
     return c->verb->kind != REQUEST_TRANSFERS_PAID
                ? CLI_DONE

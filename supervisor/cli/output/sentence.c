@@ -57,6 +57,7 @@ static void put_value(const struct cli *c, const json_t *answer, struct span nam
 {
     char key[KEY_SIZE];
     const char *text = NULL;
+    const char *unit = "";
 
     (void)span_cstr(name, key, sizeof key);
     if (strcmp(key, "verify") == 0) {
@@ -74,11 +75,13 @@ static void put_value(const struct cli *c, const json_t *answer, struct span nam
             CHECK(++o < OPTIONS);
         }
         text = c->args.option[o];
+        unit = o == OPTION_TTL && text != NULL ? args_implied_unit(text) : "";
     } else {
         CHECK((size_t)(key[0] - '0') < c->args.words_count);
         text = c->args.words[key[0] - '0'];
     }
     table_clean(span_str(text == NULL ? "" : text), out);
+    bytes_append_span(out, span_str(unit));
 }
 
 /* Append a part of a template that has no brackets. */

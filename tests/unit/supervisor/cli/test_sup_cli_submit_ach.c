@@ -242,7 +242,9 @@ static void a_payment_may_be_called_as_a_file(void **state)
     assert_string_equal(f->asked, "transfers cancel 231380104 id=ach-acme-26113009301");
     f->err[REQUEST_TRANSFERS_SHOW] = SG_NOTFOUND;
     assert_int_equal(cli_run(f, line), CLI_FAILED);
-    assert_says(f->errors, "no shard has ach-acme-26113009301 (2 searched)\n");
+    assert_says(
+        f->errors,
+        "no shard has a payment with the ID ach-acme-26113009301 (searched 2 shards). Check the spelling\n");
 }
 
 static void what_makes_no_sense_is_usage(void **state)
