@@ -564,7 +564,7 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                restored: {type: boolean, description: Only payments that a restore has held.}
+                restored: {type: boolean, description: Only payments that were put on hold by a restore from a backup.}
                 originator: {type: string, description: Only payments of this originator.}
                 submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that submit gave it.'}
                 reason: {type: string, description: Why they may be paid.}
@@ -659,7 +659,7 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                restored: {type: boolean, description: Only payments that a restore has held.}
+                restored: {type: boolean, description: Only payments that were put on hold by a restore from a backup.}
                 originator: {type: string, description: Only payments of this originator.}
                 submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that submit gave it.'}
                 reason: {type: string, description: 'How they were paid, and who says so.'}
@@ -797,7 +797,7 @@ paths:
     get:
       operationId: getLedgerAba
       tags: [payments]
-      summary: Reconcile accepted payments with those pending, in files and canceled
+      summary: Check that accepted payments add up to those pending, in files and canceled
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -2072,7 +2072,7 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                as: {type: string, description: 'accepted applies it to its payment (default: leave the payment unchanged).'}
+                as: {type: string, description: 'Give accepted to apply the exception to its payment (default: leave the payment unchanged).'}
                 reason: {type: string, description: What the review found; recorded in the shard's events.}
             example: {reason: asked for by treasury}
       responses:
@@ -2092,7 +2092,7 @@ paths:
     post:
       operationId: postReturnsAbaIdAllow
       tags: [payments]
-      summary: Unblock an account that a return blocked (refuse_after)
+      summary: Unblock a receiver's account that was blocked after a return (setting refuse_after)
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -2185,7 +2185,7 @@ paths:
       - name: name
         in: query
         required: true
-        description: Name of the file; a directory is dropped.
+        description: Name of the file; any directory part is ignored.
         schema: {type: string}
       requestBody:
         required: true
@@ -2707,7 +2707,7 @@ paths:
                 like: {type: string, pattern: '^[0-9]{9}$', description: Shard whose settings to copy.}
                 endpoint: {type: string, description: Endpoint to upload its files to.}
                 name: {type: string, description: Name of its bank.}
-                replicas: {type: string, description: 'Nodes to hold its replicas, separated by commas.'}
+                replicas: {type: string, description: 'Nodes for its replicas, separated by commas.'}
                 dry_run: {type: boolean, description: 'Show what would change, and change nothing.'}
             example: {like: '123000013', endpoint: bank-123000000}
       responses:
@@ -3095,7 +3095,7 @@ paths:
       - name: node
         in: path
         required: true
-        description: Node to hold the new replica.
+        description: Node for the new replica.
         schema: {type: string}
       requestBody:
         required: false
@@ -3143,7 +3143,7 @@ paths:
       - name: node
         in: path
         required: true
-        description: Node that holds the replica.
+        description: Node that has the replica.
         schema: {type: string}
       - name: force
         in: query
@@ -3195,7 +3195,7 @@ paths:
       - name: node
         in: path
         required: true
-        description: Node that holds the replica now.
+        description: Node that has the replica now.
         schema: {type: string}
       requestBody:
         required: true
@@ -3246,7 +3246,7 @@ paths:
       - name: node
         in: path
         required: true
-        description: Node that holds the bad replica.
+        description: Node that has the bad replica.
         schema: {type: string}
       requestBody:
         required: true
@@ -3881,7 +3881,7 @@ paths:
       - name: allow
         in: query
         required: false
-        description: retire allows the change to retire shards.
+        description: Set to retire to allow the change to retire shards.
         schema: {type: string}
       requestBody:
         required: true
@@ -4297,7 +4297,7 @@ paths:
     post:
       operationId: postUsersName
       tags: [cluster]
-      summary: Add a user, or replace and re-enable an existing user's roles
+      summary: Add a user, or re-enable an existing user and replace their roles
       description: Needs the role `admin`.
       parameters:
       - name: name
@@ -4465,7 +4465,7 @@ paths:
     post:
       operationId: postServicesName
       tags: [cluster]
-      summary: Add a service, or replace and re-enable an existing service's roles
+      summary: Add a service, or re-enable an existing service and replace its roles
       description: Needs the role `admin`.
       parameters:
       - name: name
@@ -4788,7 +4788,7 @@ paths:
       - name: verb
         in: query
         required: false
-        description: Only this verb, such as 'files resolve'.
+        description: Only this command, such as 'files resolve'.
         schema: {type: string}
       - name: since
         in: query

@@ -238,7 +238,9 @@ static enum sg_err change_all(struct rows *rows, uint64_t index, const struct ca
     enum sg_err err;
 
     if (!all_sound(c)) {
-        (void)snprintf(refusal, refusal_size, "the change contains an object that cannot be decoded");
+        (void)snprintf(
+            refusal, refusal_size,
+            "the change contains an object that cannot be decoded. This is a bug; please report it");
         return SG_OK;
     }
     before = mem_zalloc(c->changes_count, sizeof *before);
@@ -300,24 +302,30 @@ static void judge(const struct catalog_model *m, const struct catalog_command *c
     }
     for (size_t i = 0; i < c->changes_count; i++) {
         if (c->changes[i].kind == CATALOG_NODE && !node_is_new_or_same(m, &c->changes[i])) {
-            (void)snprintf(refusal, size, "node %s is registered with a different data directory",
+            (void)snprintf(refusal, size,
+                           "node %s is registered with a different data directory. Start the node with its "
+                           "original directory, or see 'shardgate help nodes replace'",
                            span_cstr(c->changes[i].name, name, sizeof name));
             return;
         }
         if (c->changes[i].encoded.n == 0 && !is_there(m, &c->changes[i])) {
-            (void)snprintf(refusal, size, "%s %s no longer exists", catalog_kind_name(c->changes[i].kind),
-                           span_cstr(c->changes[i].name, name, sizeof name));
+            (void)snprintf(
+                refusal, size,
+                "%s %s no longer exists. Check the current configuration with 'shardgate config export'",
+                catalog_kind_name(c->changes[i].kind), span_cstr(c->changes[i].name, name, sizeof name));
             return;
         }
         if (is_steering(c->changes[i].kind) && m->level.level < LEVEL_STEERING) {
             (void)snprintf(refusal, size,
-                           "drains and pins need format version %u, but the catalog is at version %u",
+                           "drains and pins need format version %u, but the catalog is at version %u. See "
+                           "'shardgate upgrade status'",
                            LEVEL_STEERING, m->level.level);
             return;
         }
         if (c->changes[i].kind == CATALOG_KEY && !key_is_next_or_retired(m, &c->changes[i])) {
             (void)snprintf(refusal, size,
-                           "key %s must be the next key, or an older key that is being retired",
+                           "cannot change encryption key %s: a key must be the next key, or an older key "
+                           "that is being retired. See 'shardgate keys list'",
                            span_cstr(c->changes[i].name, name, sizeof name));
             return;
         }
@@ -355,7 +363,9 @@ static enum sg_err judge_level(const struct rows *rows, const struct catalog_mod
         arena_release(&a);
     }
     if (err == SG_OK && refusal[0] == '\0' && c->level > level) {
-        (void)snprintf(refusal, size, "the change needs format version %u, but the catalog is at version %u",
+        (void)snprintf(refusal, size,
+                       "the change needs format version %u, but the catalog is at version %u. See 'shardgate "
+                       "upgrade status'",
                        c->level, m->level.level);
     }
     return err;

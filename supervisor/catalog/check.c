@@ -78,8 +78,10 @@ static enum sg_err check_preferred(struct judge *j, const struct shard_settings 
             is_found = is_found || span_eq(s->replicas[k], wanted[i]);
         }
         if (!is_found) {
-            return judge_refuse(j, "shard %s: preferred: node %s has no replica of this shard", aba,
-                                span_cstr(wanted[i], name, sizeof name));
+            return judge_refuse(j,
+                                "shard %s: preferred: node %s has no replica of this shard. Choose a node "
+                                "that is listed under the shard's replicas",
+                                aba, span_cstr(wanted[i], name, sizeof name));
         }
     }
     if (s->preferred_else.n > 0 && (s->preferred.n == 0 || span_eq(s->preferred, s->preferred_else))) {

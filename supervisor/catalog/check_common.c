@@ -67,7 +67,7 @@ enum sg_err catalog_index_make(struct judge *j, struct catalog_index *index, con
     }
     for (size_t i = 1; i < count; i++) {
         if (by_name(&index->entries[i - 1], &index->entries[i]) == 0) {
-            return judge_refuse(j, "%s %s is defined twice", kind,
+            return judge_refuse(j, "%s %s is defined twice. Remove or rename one of the two", kind,
                                 span_cstr(index->entries[i].name, text, sizeof text));
         }
     }

@@ -144,7 +144,9 @@ static enum sg_err check_auth(struct judge *j, const struct sftp_settings *s, co
         const struct auth_settings *a = &s->auth[i];
         bool is_key = a->kind == AUTH_KEY;
         if (a->kind != AUTH_KEY && a->kind != AUTH_PASSWORD && a->kind != AUTH_KEYBOARD) {
-            return judge_refuse(j, "endpoint %s: auth: unknown login method", name);
+            return judge_refuse(
+                j, "endpoint %s: auth: unknown login method. Use key, password or keyboard_interactive",
+                name);
         }
         if (!is_key && (a->passphrase.n > 0 || a->certificate.n > 0)) {
             return judge_refuse(j, "endpoint %s: auth: passphrase and certificate are allowed only with key",
@@ -268,8 +270,10 @@ static enum sg_err check_gpg(struct judge *j, const struct gpg_settings *s, cons
     for (size_t i = 0; i < s->encrypt_to_count; i++) {
         for (size_t k = 0; k < i; k++) {
             if (span_eq(s->encrypt_to[k], s->encrypt_to[i])) {
-                return judge_refuse(j, "endpoint %s: gpg: encrypt_to: fingerprint %zu is a duplicate", name,
-                                    i + 1);
+                return judge_refuse(
+                    j,
+                    "endpoint %s: gpg: encrypt_to: fingerprint %zu is a duplicate. Remove it from the list",
+                    name, i + 1);
             }
         }
     }

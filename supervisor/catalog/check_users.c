@@ -4,7 +4,7 @@
 #include "supervisor/base/verb.h"
 #include "supervisor/catalog/check.h"
 
-CHECK_STATIC(ROLES_MAX == (1u << RIGHTS) - 1, "a bit for each right");
+CHECK_STATIC(ROLES_MAX == (1u << RIGHTS) - 1, "ROLES_MAX must have exactly one bit for each role");
 
 static enum sg_err check_user(struct judge *j, const struct user_settings *u)
 {
@@ -50,7 +50,7 @@ static enum sg_err check_eyes(struct judge *j)
         if ((c->four_eyes & 1u << k) != 0 && count < 2) {
             return judge_refuse(j,
                                 "four_eyes: %s: fewer than two users would have the role %s, so no one could "
-                                "approve a change",
+                                "approve a change. Give that role to another user first",
                                 eyes_class_name((enum eyes_class)k), verb_right_name(needed[k]));
         }
     }

@@ -159,7 +159,7 @@ enum sg_err catalog_decide(struct rows *rows, const struct catalog_model *m, str
                 refusal, refusal_size, "%s",
                 is_there
                     ? "a proposal ID cannot be reused, and a decision cannot be combined with other changes"
-                    : "there is no such proposal");
+                    : "there is no such proposal. List the proposals with 'shardgate proposals list'");
         } else if (is_there) {
             judge_decision(m, &m->proposals[at], &decision, c->time_ms, refusal, refusal_size);
             if (refusal[0] == '\0' && decision.state == PROPOSAL_APPROVED) {

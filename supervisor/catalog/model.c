@@ -8,14 +8,22 @@
 #include "shard/ach/rules/stream.h"
 #include "supervisor/catalog/rows.h"
 
-CHECK_STATIC(offsetof(struct endpoint_settings, name) == 0, "catalog_find() looks there");
-CHECK_STATIC(offsetof(struct originator_settings, name) == 0, "catalog_find() looks there");
-CHECK_STATIC(offsetof(struct calendar_settings, name) == 0, "catalog_find() looks there");
-CHECK_STATIC(offsetof(struct user_settings, name) == 0, "catalog_find() looks there");
-CHECK_STATIC(offsetof(struct proposal_settings, name) == 0, "catalog_find() looks there");
-CHECK_STATIC(offsetof(struct token_settings, name) == 0, "catalog_find() looks there");
-CHECK_STATIC(offsetof(struct operation_settings, name) == 0, "catalog_find() looks there");
-CHECK_STATIC(offsetof(struct steering_settings, name) == 0, "catalog_find() looks there");
+CHECK_STATIC(offsetof(struct endpoint_settings, name) == 0,
+             "name must be the first field of the settings, because catalog_find() reads it there");
+CHECK_STATIC(offsetof(struct originator_settings, name) == 0,
+             "name must be the first field of the settings, because catalog_find() reads it there");
+CHECK_STATIC(offsetof(struct calendar_settings, name) == 0,
+             "name must be the first field of the settings, because catalog_find() reads it there");
+CHECK_STATIC(offsetof(struct user_settings, name) == 0,
+             "name must be the first field of the settings, because catalog_find() reads it there");
+CHECK_STATIC(offsetof(struct proposal_settings, name) == 0,
+             "name must be the first field of the settings, because catalog_find() reads it there");
+CHECK_STATIC(offsetof(struct token_settings, name) == 0,
+             "name must be the first field of the settings, because catalog_find() reads it there");
+CHECK_STATIC(offsetof(struct operation_settings, name) == 0,
+             "name must be the first field of the settings, because catalog_find() reads it there");
+CHECK_STATIC(offsetof(struct steering_settings, name) == 0,
+             "name must be the first field of the settings, because catalog_find() reads it there");
 
 size_t catalog_find(const void *objects, size_t count, size_t size, struct span name)
 {

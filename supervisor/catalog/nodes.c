@@ -33,8 +33,9 @@ static enum sg_err judge_address(struct mover *p, struct span node, struct span 
         for (size_t i = 0; i < p->m->nodes_count; i++) {
             const struct node_settings *n = &p->m->nodes[i];
             if (!span_eq(n->name, node) && (span_eq(n->peer, both[k]) || span_eq(n->client, both[k]))) {
-                return mover_refuse(p, SG_INVALID, "%.*s is already the address of node %.*s", NAMED(both[k]),
-                                    NAMED(n->name));
+                return mover_refuse(p, SG_INVALID,
+                                    "%.*s is already the address of node %.*s. Choose a different address",
+                                    NAMED(both[k]), NAMED(n->name));
             }
         }
     }
@@ -232,19 +233,20 @@ static enum sg_err judge_leave(struct mover *p, struct span node)
     }
     if (founders == 0) {
         return mover_refuse(p, SG_REFUSED,
-                            "cannot remove %.*s: it is the last initial member (listed under nodes: in every "
-                            "node file), and new nodes need one to find the cluster",
+                            "cannot remove %.*s: it is the last initial member (a node listed under nodes: "
+                            "in every node file), and new nodes need one of those to find the cluster",
                             NAMED(node));
     }
     for (size_t i = 0; i < m->cluster.shards_count; i++) {
         const struct shard_settings *s = &m->cluster.shards[i];
         char aba[ABA_TEXT_SIZE];
         if (mover_place_of(s, node) < s->replicas_count && next_home(m, s, node, NULL) == NULL) {
-            return mover_refuse(
-                p, SG_REFUSED,
-                "shard %s has %zu replicas, and the one on node %.*s has no other node to move to. Add a "
-                "node first with 'shardgate nodes add', or run 'shardgate replica remove %s %.*s'",
-                aba_text(s->routing_number, aba), s->replicas_count, NAMED(node), aba, NAMED(node));
+            return mover_refuse(p, SG_REFUSED,
+                                "shard %s has %zu replicas, and the one on node %.*s has no other node to "
+                                "move to. Add a node first with 'shardgate nodes add NODE --address "
+                                "ADDRESS', or run 'shardgate replica remove %s %.*s'",
+                                aba_text(s->routing_number, aba), s->replicas_count, NAMED(node), aba,
+                                NAMED(node));
         }
     }
     return SG_OK;

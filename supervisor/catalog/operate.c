@@ -38,7 +38,8 @@ enum sg_err catalog_plan_operation(const struct catalog_model *m, const struct c
         break;
     case OPERATION_RESTORE: /* catalog_plan_restore() */
     case OPERATION_KINDS:
-        err = mover_refuse(&p, SG_INVALID, "this is not a replica or node operation");
+        err = mover_refuse(&p, SG_INVALID,
+                           "this is not a replica or node operation. This is a bug; please report it");
         break;
     }
     if (err != SG_OK) {

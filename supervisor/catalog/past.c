@@ -486,8 +486,8 @@ enum sg_err catalog_plan_rollback(const struct catalog_model *m, uint64_t versio
         char aba[ABA_TEXT_SIZE];
         catalog_warn(out, a,
                      arena_printf(a,
-                                  "shards retired after that version stay retired, such as %s. Reopen one "
-                                  "with 'shardgate shards create'",
+                                  "shards retired after that version stay retired, such as %s. To reopen "
+                                  "one, see 'shardgate help shards create'",
                                   aba_text(retired, aba)));
     }
     if (err == SG_OK && is_about_people) {

@@ -71,12 +71,15 @@ static enum sg_err judge_nodes(struct mover *p, const struct catalog_wish *w, co
                                                       : "replaced");
     }
     if (to != NULL && to->is_standby) {
-        return mover_refuse(p, SG_REFUSED,
-                            "node %.*s is a standby, which already copies every shard and cannot vote",
-                            NAMED(w->to));
+        return mover_refuse(
+            p, SG_REFUSED,
+            "node %.*s is a standby, which already copies every shard and cannot vote. Choose another node",
+            NAMED(w->to));
     }
     if (w->kind == OPERATION_ADD && count == REPLICAS_MAX) {
-        return mover_refuse(p, SG_REFUSED, "shard %s has %zu replicas, which is the limit. Move one instead",
+        return mover_refuse(p, SG_REFUSED,
+                            "shard %s has %zu replicas, which is the limit. Move one instead (see 'shardgate "
+                            "help replica move')",
                             aba, count);
     }
     if (w->kind == OPERATION_REMOVE && count <= REPLICAS_MIN) {
@@ -223,7 +226,8 @@ enum sg_err mover_plan_replica(struct mover *p, const struct catalog_wish *w, st
         return SG_OK; /* It is as it was wanted: done before, perhaps by this very request. */
     }
     if (has_to) {
-        return mover_refuse(p, SG_INVALID, "node %.*s already has a replica of shard %s", NAMED(w->to), aba);
+        return mover_refuse(p, SG_INVALID, "node %.*s already has a replica of shard %s. Choose another node",
+                            NAMED(w->to), aba);
     }
     if (w->kind == OPERATION_REMOVE && !has_from) {
         return SG_OK;

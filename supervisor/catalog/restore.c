@@ -94,9 +94,10 @@ static bool has_a_node_of_ours(const struct catalog_model *m, struct span identi
 static enum sg_err judge_backup(struct mover *p, const struct catalog_restore *w)
 {
     if (!has_a_node_of_ours(p->m, w->identities)) {
-        return mover_refuse(p, SG_REFUSED,
-                            "the backup matches no node of this cluster. It is from another cluster with the "
-                            "same name, or from before this cluster was recovered as a whole");
+        return mover_refuse(
+            p, SG_REFUSED,
+            "the backup matches no node of this cluster. It is from another cluster with the same name, or "
+            "from before this cluster was recovered as a whole. Use a backup from one of the current nodes");
     }
     for (size_t i = 0; i < p->m->keys_count; i++) {
         const struct key_settings *k = &p->m->keys[i];

@@ -60,7 +60,9 @@ json_t *cli_document(const struct cli *c, const struct reply *r)
 
     if (!json_is_object(document)) {
         json_decref(document);
-        (void)cli_fail(c, CLI_FAILED, "the response is not valid JSON. The node may run a different version");
+        (void)cli_fail(c, CLI_FAILED,
+                       "the node's response is not valid JSON. The node may run a different version than "
+                       "this CLI; compare 'shardgate version' with the node's");
         return NULL;
     }
     return document;

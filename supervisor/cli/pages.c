@@ -68,7 +68,9 @@ enum cli_exit pages_take(struct pages *p, const json_t *page)
 
     p->more = has_more(page, rows, asked(p));
     if (p->more && p->is_begun && next == p->next) {
-        return cli_fail(p->cli, CLI_FAILED, "the node did not advance the list past %" PRIu64, next);
+        return cli_fail(p->cli, CLI_FAILED,
+                        "the output is incomplete, because the node did not advance the list past %" PRIu64,
+                        next);
     }
     p->is_begun = true;
     p->next = next;

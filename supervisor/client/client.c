@@ -50,7 +50,8 @@ struct effort {
     bool may_be_done; /* A try ended without an answer. */
 };
 
-CHECK_STATIC(CLIENT_ADDRESSES_MAX <= 32, "tried has a bit for each node");
+CHECK_STATIC(CLIENT_ADDRESSES_MAX <= 32,
+             "CLIENT_ADDRESSES_MAX must be at most 32, because the mask of tried nodes has one bit for each");
 
 static void lock(struct client *c)
 {

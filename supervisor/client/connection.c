@@ -21,7 +21,8 @@
 #define ID_MARK 0x80000000u
 #define ID_SLOT_BITS 12
 #define ID_GENERATION_MASK ((1u << (31 - ID_SLOT_BITS)) - 1)
-CHECK_STATIC(CONNECTION_CALLS_MAX == 1u << ID_SLOT_BITS, "an id names each slot");
+CHECK_STATIC(CONNECTION_CALLS_MAX == 1u << ID_SLOT_BITS,
+             "CONNECTION_CALLS_MAX must equal the number of slots that a request ID can name");
 
 struct slot {
     struct connection_call *call; /* NULL: free. */

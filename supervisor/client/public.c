@@ -12,15 +12,24 @@
 #include "supervisor/client/token_file.h"
 #include "supervisor/net/tls.h"
 
-CHECK_STATIC((int)SHARDGATE_OK == (int)SG_OK, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_UNAVAILABLE == (int)SG_UNAVAILABLE, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_UNKNOWN == (int)SG_UNKNOWN, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_UNSUPPORTED == (int)SG_UNSUPPORTED, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_NOKEY == (int)SG_NOKEY, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_NOKEY + 1 == (int)SG_ERRS, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_ACCEPTED == (int)OUTCOME_ACCEPTED, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_FOLDED == (int)OUTCOME_FOLDED, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_REJECTED == (int)OUTCOME_REJECTED, "the public numbers are ours");
+CHECK_STATIC((int)SHARDGATE_OK == (int)SG_OK,
+             "the SHARDGATE_ error codes in the public header must equal the internal SG_ codes");
+CHECK_STATIC((int)SHARDGATE_UNAVAILABLE == (int)SG_UNAVAILABLE,
+             "the SHARDGATE_ error codes in the public header must equal the internal SG_ codes");
+CHECK_STATIC((int)SHARDGATE_UNKNOWN == (int)SG_UNKNOWN,
+             "the SHARDGATE_ error codes in the public header must equal the internal SG_ codes");
+CHECK_STATIC((int)SHARDGATE_UNSUPPORTED == (int)SG_UNSUPPORTED,
+             "the SHARDGATE_ error codes in the public header must equal the internal SG_ codes");
+CHECK_STATIC((int)SHARDGATE_NOKEY == (int)SG_NOKEY,
+             "the SHARDGATE_ error codes in the public header must equal the internal SG_ codes");
+CHECK_STATIC((int)SHARDGATE_NOKEY + 1 == (int)SG_ERRS,
+             "the SHARDGATE_ error codes in the public header must equal the internal SG_ codes");
+CHECK_STATIC((int)SHARDGATE_ACCEPTED == (int)OUTCOME_ACCEPTED,
+             "the SHARDGATE_ error codes in the public header must equal the internal SG_ codes");
+CHECK_STATIC((int)SHARDGATE_FOLDED == (int)OUTCOME_FOLDED,
+             "the SHARDGATE_ error codes in the public header must equal the internal SG_ codes");
+CHECK_STATIC((int)SHARDGATE_REJECTED == (int)OUTCOME_REJECTED,
+             "the SHARDGATE_ error codes in the public header must equal the internal SG_ codes");
 
 struct shardgate_client {
     struct client *client;
@@ -36,9 +45,15 @@ struct shardgate_client {
  * these structures grows, the header must pass its sizes to the library: programs that are already compiled keep these. */
 #define ENDS_WITH(type, member) \
     (sizeof(type) - offsetof(type, member) - sizeof(((type *)NULL)->member) < _Alignof(type))
-CHECK_STATIC(ENDS_WITH(struct shardgate_transfer, traceparent), "struct_size 0 means this size");
-CHECK_STATIC(ENDS_WITH(struct shardgate_result, stream), "struct_size 0 means this size");
-CHECK_STATIC(ENDS_WITH(struct shardgate_error, text), "it is filled whatever its struct_size");
+CHECK_STATIC(
+    ENDS_WITH(struct shardgate_transfer, traceparent),
+    "struct_size 0 stands for the size of this struct's first release; handle that before you add a field");
+CHECK_STATIC(
+    ENDS_WITH(struct shardgate_result, stream),
+    "struct_size 0 stands for the size of this struct's first release; handle that before you add a field");
+CHECK_STATIC(
+    ENDS_WITH(struct shardgate_error, text),
+    "struct shardgate_error must not grow, because the library fills all of it without reading struct_size");
 
 const char *shardgate_version(void)
 {
@@ -409,7 +424,8 @@ int shardgate_client_query(struct shardgate_client *c, const char *verb, const c
         *data_size = 0;
     }
     if (request.kind == REQUEST_NONE || args_count > REQUEST_ARGS_MAX) {
-        return public_fail(error, SG_INVALID, "unknown verb, or too many arguments");
+        return public_fail(error, SG_INVALID,
+                           "the command name (verb) is unknown, or the request has too many arguments");
     }
     if (routing_number != NULL &&
         aba_of("routing number", routing_number, &request.routing_number, why, sizeof(why)) != NULL) {

@@ -234,7 +234,8 @@ static void print_after(struct yaml_writer *w, const struct key *key, const void
 static const char *const slips[] = {"record-length", "line-end",   "blocking",
                                     "trace-number",  "characters", "check-digit"};
 #define SLIPS_COUNT (sizeof slips / sizeof slips[0])
-CHECK_STATIC(SLIPS_ALL == (1 << SLIPS_COUNT) - 1, "each slip has a name");
+CHECK_STATIC(SLIPS_ALL == (1 << SLIPS_COUNT) - 1,
+             "every rule of inbound_lenient must have a name in slips[]");
 
 static bool read_lenient(const struct key_input *in)
 {

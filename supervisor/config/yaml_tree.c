@@ -272,7 +272,9 @@ static struct yaml_node *load_document(struct loader *l)
         if (type == YAML_SCALAR_EVENT || type == YAML_MAPPING_START_EVENT ||
             type == YAML_SEQUENCE_START_EVENT || type == YAML_ALIAS_EVENT) {
             if (root != NULL) {
-                (void)yaml_fail(l->r, event.start_mark.line + 1, "only one YAML document is allowed");
+                (void)yaml_fail(
+                    l->r, event.start_mark.line + 1,
+                    "only one YAML document is allowed. Remove the '---' line that starts the second one");
             } else {
                 root = load_value(l, &event, 0);
             }

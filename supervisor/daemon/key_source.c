@@ -98,7 +98,9 @@ enum sg_err key_source_read(const struct node_config *c, const char *secrets_dir
         return SG_NOTFOUND;
     }
     if (strchr(c->key_file, '/') == NULL && secrets_dir[0] == '\0') {
-        (void)snprintf(why, why_size, "key_file: %s is relative to secrets_dir, which is not set",
+        (void)snprintf(why, why_size,
+                       "key_file: %s is relative to secrets_dir, which is not set. Set secrets_dir, or give "
+                       "an absolute path",
                        c->key_file);
         return SG_INVALID;
     }

@@ -78,7 +78,7 @@ static enum sg_err names_check(struct kv *kv, struct kv_txn *txn, const struct r
     if (err == SG_NOTFOUND) {
         (void)snprintf(why, why_size,
                        "the store is damaged, and the data directory's identity cannot be read. Treat this "
-                       "node as one that lost its disk");
+                       "node as one that lost its disk: see 'shardgate help nodes replace'");
         return SG_CORRUPT;
     }
     return err;

@@ -6,8 +6,10 @@
 #include "proto/base/logger.h"
 #include "shardgate/node.h"
 
-CHECK_STATIC((int)SHARDGATE_LOG_DEBUG == (int)LOG_DEBUG, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_LOG_ERROR == (int)LOG_ERROR, "the public numbers are ours");
+CHECK_STATIC((int)SHARDGATE_LOG_DEBUG == (int)LOG_DEBUG,
+             "the SHARDGATE_LOG_ levels in the public header must equal the internal LOG_ levels");
+CHECK_STATIC((int)SHARDGATE_LOG_ERROR == (int)LOG_ERROR,
+             "the SHARDGATE_LOG_ levels in the public header must equal the internal LOG_ levels");
 
 /* A process has one log. */
 static struct {

@@ -169,7 +169,8 @@ static bool read_field(struct reading *r, const struct transfer_field_info *f, c
     case FIELD_TYPE_U64:
         break;
     }
-    check_failed(__FILE__, __LINE__, "an input field has a JSON form");
+    check_failed(__FILE__, __LINE__,
+                 "an input field has a type with no JSON form. This is a bug; please report it");
 }
 
 /* --- Keys ------------------------------------------------------------------------------- */
@@ -198,7 +199,8 @@ static bool read_plain(struct reading *r, struct span object)
     struct json_plain p = {.rest = object};
     struct json_member m;
     uint64_t seen = 0;
-    CHECK_STATIC(FIELD_END <= 64, "a bit for each");
+    CHECK_STATIC(FIELD_END <= 64,
+                 "FIELD_END must be at most 64, because the mask of seen fields has one bit for each");
     while (json_plain_next(&p, &m)) {
         const struct transfer_field_info *f = transfer_field_find(m.key);
         if (f == NULL || (seen >> f->field & 1) != 0 || f->type == FIELD_TYPE_JSON || !read_field(r, f, &m)) {

@@ -220,8 +220,8 @@ static void look_at_backup(const struct node_config *c, struct findings *out)
     long long days = (long long)(time(NULL) - st.st_mtime) / DAY_S;
     if (days >= BACKUP_OLD_DAYS) {
         findings_add(out, FINDING_WARN, "backup",
-                     "the last backup is %lld days old, so newer data would be lost if the machines were. "
-                     "Take one with 'shardgate backup take'",
+                     "the last backup is %lld days old, so losing the cluster's machines would lose all "
+                     "newer data. Take one with 'shardgate backup take --data-dir DIR --out DIR'",
                      days);
     } else {
         findings_add(out, FINDING_OK, "backup", "the last backup is %lld day%s old", days,

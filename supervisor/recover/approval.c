@@ -98,8 +98,10 @@ enum sg_err approval_add(json_t *plan, const struct tls_identity *signer, char w
         }
     }
     if (json_array_size(list) >= PLAN_APPROVALS_MAX) {
-        (void)snprintf(why, why_size, "the plan already has %d approvals, which is the limit",
-                       PLAN_APPROVALS_MAX);
+        (void)snprintf(
+            why, why_size,
+            "the plan already has %d approvals, which is the limit. No more approvals can be added",
+            PLAN_APPROVALS_MAX);
         goto err_after_sign;
     }
     CHECK(json_array_append_new(list, approval) == 0);

@@ -91,7 +91,9 @@ static enum sg_err take(struct feed *f, const struct archive_record *r, size_t *
     } else if (r->kind == ARCHIVE_GROUP_END) {
         f->is_over = f->is_over || is_ours;
     } else if (r->kind != ARCHIVE_ROW && r->kind != ARCHIVE_KEPT && !is_whole_entry) {
-        (void)snprintf(why, why_size, "the backup has records that are invalid or from a newer version");
+        (void)snprintf(why, why_size,
+                       "the backup has records that are invalid or from a newer version. Use another backup, "
+                       "or the version of shardgate that took this one");
         return SG_UNSUPPORTED;
     } else if (is_ours) {
         *rows += add(f, r);
@@ -218,7 +220,10 @@ enum sg_err feed_piece(struct feed *f, uint64_t number, struct request_arg out[F
         err = read_piece(f, why, why_size);
     }
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "%s changed or became unreadable during the restore", f->path);
+        (void)snprintf(why, why_size,
+                       "%s changed or became unreadable during the restore. Check the file with 'shardgate "
+                       "backup verify FILE'",
+                       f->path);
         return err;
     }
     (void)snprintf(f->number, sizeof f->number, "%" PRIu64, number);

@@ -91,7 +91,10 @@ static enum sg_err apply(struct loading *l, const struct archive_record *r)
 {
     struct group_edit e;
     if (r->key.n != 8 || r->value.n < ENTRY_HEAD_SIZE) {
-        (void)snprintf(l->why, l->why_size, "a log entry of group %" PRIu64 " is invalid", l->group.id);
+        (void)snprintf(l->why, l->why_size,
+                       "a log entry of group %" PRIu64
+                       " is invalid, so the backup is damaged. Use another backup",
+                       l->group.id);
         return SG_CORRUPT;
     }
     if (strcmp(group_entry_type_name(r->value.p[8]), "command") != 0) {
@@ -130,7 +133,7 @@ static enum sg_err take(struct loading *l, const struct archive_record *r)
     switch (r->kind) {
     case ARCHIVE_GROUP:
         if (archive_group_decode(r->key, r->value, &l->group) != SG_OK) {
-            (void)snprintf(l->why, l->why_size, "the backup has an invalid group record");
+            (void)snprintf(l->why, l->why_size, "the backup has an invalid group record. Use another backup");
             return SG_CORRUPT;
         }
         l->kv = l->events->want == NULL ? NULL : l->events->want(l->impl, &l->group);
@@ -146,7 +149,9 @@ static enum sg_err take(struct loading *l, const struct archive_record *r)
     case ARCHIVE_END:
         break;
     }
-    (void)snprintf(l->why, l->why_size, "the backup has records from a newer version");
+    (void)snprintf(
+        l->why, l->why_size,
+        "the backup has records from a newer version. Restore it with the version of shardgate that took it");
     return SG_UNSUPPORTED;
 }
 

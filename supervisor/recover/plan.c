@@ -168,7 +168,8 @@ static enum sg_err read_catalog(struct planning *p)
     const struct candidate *c = best(p, 0);
     if (c == NULL) {
         return refuse(p, SG_REFUSED,
-                      "none of the backups has a readable catalog, which is needed to place the replicas");
+                      "none of the backups has a readable catalog (the cluster's configuration), which is "
+                      "needed to place the replicas. Add the backup of another node");
     }
     enum sg_err err = plan_read_catalog(p->o->paths[c->archive], p->o->keys, p->model, p->why, p->why_size);
     if (err != SG_OK) {
@@ -176,8 +177,8 @@ static enum sg_err read_catalog(struct planning *p)
     }
     if (p->model->level.level < LEVEL_HOLDS || p->model->nodes_count < REPLICAS_MIN) {
         return refuse(p, SG_REFUSED,
-                      "the cluster was at format version %u, which cannot hold files to prevent duplicate "
-                      "uploads. Recovery needs format version %u",
+                      "the cluster was at format version %u, which cannot put files on hold to prevent "
+                      "duplicate uploads. Recovery needs format version %u",
                       p->model->level.level, LEVEL_HOLDS);
     }
     return judge_identities(p);
@@ -388,7 +389,9 @@ enum sg_err plan_parse(struct span text, json_t **out, char *why, size_t why_siz
                        : json_loadb((const char *)text.p, text.n, 0, NULL);
     const char *said = json_string_value(json_object_get(plan, "digest"));
     if (said == NULL || json_integer_value(json_object_get(plan, "v")) != PLAN_VERSION) {
-        (void)snprintf(why, why_size, "the file is not a plan from 'shardgate recover plan'");
+        (void)snprintf(why, why_size,
+                       "the file is not a plan from 'shardgate recover plan'. Give the plan file that this "
+                       "command wrote");
         json_decref(plan);
         return SG_INVALID;
     }

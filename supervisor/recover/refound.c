@@ -73,7 +73,9 @@ static enum sg_err judge_plan(struct refounding *r)
     const json_t *plan = r->o->plan;
     const struct node_config *c = r->config;
     if (strcmp(plan_text(plan, "cluster"), c->cluster) != 0) {
-        return refuse(r, SG_REFUSED, "the plan is for cluster %s, but %s belongs to cluster %s",
+        return refuse(r, SG_REFUSED,
+                      "the plan is for cluster %s, but %s belongs to cluster %s. Use a plan and a node file "
+                      "of the same cluster",
                       plan_text(plan, "cluster"), c->path, c->cluster);
     }
     r->nodes_count = plan_identities(plan, r->identities);
@@ -93,7 +95,10 @@ static enum sg_err judge_plan(struct refounding *r)
         }
     }
     if (r->self == r->nodes_count) {
-        return refuse(r, SG_REFUSED, "node %s of %s is not in the plan", c->node, c->path);
+        return refuse(
+            r, SG_REFUSED,
+            "node %s of %s is not in the plan. Use the node file of a node that the recovery plan lists",
+            c->node, c->path);
     }
     return memcmp(&r->identities[r->self], &nobody, sizeof nobody) != 0
                ? SG_OK

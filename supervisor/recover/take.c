@@ -253,7 +253,8 @@ static enum sg_err judge_catalog(struct kv *kv, struct kv_txn *txn, struct keyri
     if (err != SG_OK) {
         (void)snprintf(why, why_size, "cannot read the catalog: %s", kv_damage());
     } else if (m->nodes_count == 0) {
-        (void)snprintf(why, why_size, "%s: the node's cluster has not formed yet", kv->name);
+        (void)snprintf(why, why_size,
+                       "%s: the node's cluster has not formed yet, so there is nothing to back up", kv->name);
         err = SG_NOTFOUND;
     } else if (m->keys_count > 0 && keys == NULL) {
         (void)snprintf(why, why_size,
@@ -261,7 +262,8 @@ static enum sg_err judge_catalog(struct kv *kv, struct kv_txn *txn, struct keyri
                        "nodes' key-encryption key with --key-file");
         err = SG_NOKEY;
     } else if (keys != NULL && catalog_keys_open(m, keys) != 0) {
-        (void)snprintf(why, why_size, "this is not the cluster's key-encryption key");
+        (void)snprintf(why, why_size,
+                       "this is not the cluster's key-encryption key. Give the nodes' key with --key-file");
         err = SG_NOKEY;
     }
     catalog_model_free(m);

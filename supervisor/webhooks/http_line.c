@@ -38,7 +38,9 @@ static curl_socket_t on_socket(void *arg, curlsocktype purpose, struct curl_sock
     }
     (void)getnameinfo(&to->addr, (socklen_t)to->addrlen, address, sizeof address, NULL, 0, NI_NUMERICHOST);
     (void)snprintf(l->reply->why, sizeof l->reply->why,
-                   "the server's address %s is not in this node's allowed_addresses", address);
+                   "the server's address %s is not in this node's allowed_addresses. Add it in the node "
+                   "file, or correct the URL",
+                   address);
     return CURL_SOCKET_BAD;
 }
 

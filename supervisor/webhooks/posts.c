@@ -138,7 +138,8 @@ static bool sign(const struct bank_node *node, struct post *p, struct span body,
     }
     bool is_good = letter_sign(body, span_of(secret.text, secret.n), now_s, headers);
     secret_release(&secret);
-    return is_good || fail(p, "the secret is not valid base64 after whsec_");
+    return is_good || fail(p, "the secret is not valid base64 after whsec_. Correct the webhook's secret "
+                              "file in secrets_dir");
 }
 
 static void send(struct post_job *j, const struct bank_node *node, struct span body)
@@ -261,7 +262,7 @@ static void pump(struct posts *p, struct place *at)
         at->head = j->next;
         at->tail = at->head == NULL ? &at->head : at->tail;
         if (job_is_late(j, loop_now_ms(p->loop))) {
-            (void)fail(j->post, "the request waited too long behind other requests");
+            (void)fail(j->post, "the request was not sent, because it waited too long behind other requests");
             job_back(j);
             continue;
         }

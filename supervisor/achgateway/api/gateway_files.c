@@ -264,7 +264,9 @@ static void on_cancelled(struct http_visit *v, const struct reply *r, size_t num
         return;
     }
     if (b->err != SG_OK) {
-        http_fail(v, b->err, "some payments in the file may not be canceled. Cancel the file again");
+        http_fail(v, b->err,
+                  "the cancellation did not finish, so some payments in the file may still be sent. Cancel "
+                  "the file again");
     } else {
         give_cancelled(v, !b->is_late);
     }

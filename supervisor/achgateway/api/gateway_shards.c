@@ -123,7 +123,9 @@ static void on_mapping(struct http_visit *v, const struct reply *r, size_t numbe
     if (is_seen) {
         http_give_json(v, 200, mapping(key, shard.name));
     } else {
-        http_fail(v, SG_NOTFOUND, "no shard is mapped to this shard key");
+        http_fail(
+            v, SG_NOTFOUND,
+            "no shard is mapped to this shard key. Add the key under achgateway: mappings in the node files");
     }
 }
 
@@ -167,6 +169,6 @@ void http_gateway_map(struct http_visit *v)
                   "shard keys are mapped in the node files, as achgateway: {mappings: {KEY: SHARD}}. KEY can "
                   "contain the wildcard *");
     } else {
-        http_fail(v, SG_INVALID, "expected an object with shardKey and shardName");
+        http_fail(v, SG_INVALID, "the request body must be a JSON object with shardKey and shardName");
     }
 }

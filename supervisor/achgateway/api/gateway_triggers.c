@@ -147,7 +147,9 @@ void http_gateway_tell(struct http_visit *v)
     struct gateway_shard shard;
     struct asking *a = arena_alloc(&v->arena, sizeof *a);
     if (!gateway_shard(http_options_of(v)->gateway, http_gateway_part(v, "key"), &shard)) {
-        http_fail(v, SG_NOTFOUND, "there is no shard with this name");
+        http_fail(v, SG_NOTFOUND,
+                  "there is no shard with this name. Shard names are listed under achgateway: shards in the "
+                  "node file");
         return;
     }
     *a = (struct asking){.routing_number = shard.routing_number};
@@ -249,7 +251,8 @@ void http_gateway_close(struct http_visit *v)
     v->release = release;
     if (count == 0 || count > GATEWAY_SHARDS_MAX) {
         json_decref(o);
-        http_fail(v, SG_INVALID, "expected an object with shardNames, a list of 1 to %d names",
+        http_fail(v, SG_INVALID,
+                  "the request body must be a JSON object with shardNames, a list of 1 to %d names",
                   GATEWAY_SHARDS_MAX);
         return;
     }

@@ -108,6 +108,8 @@ void http_gateway_waiting(struct http_visit *v)
     if (gateway_shard(http_options_of(v)->gateway, http_gateway_part(v, "key"), &w->shard)) {
         ask_page(v, w);
     } else {
-        http_fail(v, SG_NOTFOUND, "there is no shard with this name");
+        http_fail(v, SG_NOTFOUND,
+                  "there is no shard with this name. Shard names are listed under achgateway: shards in the "
+                  "node file");
     }
 }

@@ -141,7 +141,9 @@ bool gateway_yaml_read(struct yaml_reader *r, const struct yaml_node *root, bool
         return true;
     }
     if (compat == NULL) {
-        return yaml_fail(r, n->line, "achgateway: this section requires 'compat: achgateway'");
+        return yaml_fail(r, n->line,
+                         "achgateway: this section requires 'compat: achgateway'. Add that line to the node "
+                         "file, or remove the section");
     }
     if (!yaml_choice(r, root, "compat", doors, &door)) {
         return false;

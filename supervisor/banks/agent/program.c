@@ -14,12 +14,19 @@
 #define PROBE_BYTES 4096
 #define READBACK_BYTES (1u << 20)
 
-CHECK_STATIC((int)SHARDGATE_BANK_DONE == (int)BANK_OK, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_BANK_ABSENT == (int)BANK_ABSENT, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_BANK_EXISTS == (int)BANK_EXISTS, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_BANK_FAILED == (int)BANK_FAILED, "the public numbers are ours");
-CHECK_STATIC((int)SHARDGATE_BANK_DOUBT == (int)BANK_DOUBT, "the public numbers are ours");
-CHECK_STATIC(SHARDGATE_WHY_SIZE == BANK_TEXT_SIZE, "functions write into the answer");
+CHECK_STATIC((int)SHARDGATE_BANK_DONE == (int)BANK_OK,
+             "the SHARDGATE_BANK_ results in the public header must equal the internal BANK_ results");
+CHECK_STATIC((int)SHARDGATE_BANK_ABSENT == (int)BANK_ABSENT,
+             "the SHARDGATE_BANK_ results in the public header must equal the internal BANK_ results");
+CHECK_STATIC((int)SHARDGATE_BANK_EXISTS == (int)BANK_EXISTS,
+             "the SHARDGATE_BANK_ results in the public header must equal the internal BANK_ results");
+CHECK_STATIC((int)SHARDGATE_BANK_FAILED == (int)BANK_FAILED,
+             "the SHARDGATE_BANK_ results in the public header must equal the internal BANK_ results");
+CHECK_STATIC((int)SHARDGATE_BANK_DOUBT == (int)BANK_DOUBT,
+             "the SHARDGATE_BANK_ results in the public header must equal the internal BANK_ results");
+CHECK_STATIC(
+    SHARDGATE_WHY_SIZE == BANK_TEXT_SIZE,
+    "SHARDGATE_WHY_SIZE must equal BANK_TEXT_SIZE, because endpoint callbacks write into that buffer");
 
 struct visit {
     struct bank_request *request;
@@ -39,7 +46,10 @@ static bool said(struct bank_request *r, int answer)
     r->text[sizeof r->text - 1] = '\0';
     if (answer < SHARDGATE_BANK_DONE || answer > SHARDGATE_BANK_DOUBT) {
         char text[BANK_TEXT_SIZE];
-        (void)snprintf(text, sizeof text, "the endpoint callback returned an invalid result (%d)", answer);
+        (void)snprintf(text, sizeof text,
+                       "the endpoint callback returned an invalid result (%d). This is a bug in the program "
+                       "that embeds this node",
+                       answer);
         fail(r, BANK_DOUBT, text);
         return false;
     }
@@ -47,7 +57,7 @@ static bool said(struct bank_request *r, int answer)
     if (r->answer != BANK_FAILED && r->answer != BANK_DOUBT) {
         r->text[0] = '\0';
     } else if (r->text[0] == '\0') {
-        (void)snprintf(r->text, sizeof r->text, "the endpoint callback gave no reason");
+        (void)snprintf(r->text, sizeof r->text, "the endpoint callback gave no reason for its failure");
     }
     return r->answer == BANK_OK;
 }
@@ -80,7 +90,9 @@ static void read_back(const struct visit *v, const struct shardgate_file *file)
             r->answer = BANK_DOUBT;
         } else if (got == 0 || got > READBACK_BYTES || got > r->data.n - at ||
                    memcmp(room, r->data.p + at, got) != 0) {
-            fail(r, BANK_DOUBT, "the data read back differs from the data written");
+            fail(r, BANK_DOUBT,
+                 "the data read back differs from the data written. Check the endpoint's create and read "
+                 "callbacks");
         }
         at += got;
     }
@@ -94,7 +106,8 @@ static void do_create(const struct visit *v)
     uint64_t size = 0;
     if (needs_read(r) && v->e->read == NULL) {
         fail(r, BANK_FAILED,
-             "confirm: hash and readback need a read callback, which this program lacks. Set confirm: size");
+             "the settings 'confirm: hash' and 'confirm: readback' need a read callback, which this program "
+             "lacks. Set confirm: size");
         return;
     }
     if (!said(r, v->e->create(v->e->impl, &file, r->data.p, r->data.n, r->text))) {
@@ -105,9 +118,11 @@ static void do_create(const struct visit *v)
         return;
     }
     if (!said(r, v->e->look(v->e->impl, &file, &size, r->text))) {
-        fail(r, BANK_DOUBT, "the file was written but cannot be found");
+        fail(r, BANK_DOUBT,
+             "the file was written but cannot be found. Check the endpoint's create and look callbacks");
     } else if (size != r->data.n) {
-        fail(r, BANK_DOUBT, "the file was written but has the wrong size");
+        fail(r, BANK_DOUBT,
+             "the file was written but has the wrong size. Check the endpoint's create and look callbacks");
     } else if (needs_read(r)) {
         read_back(v, &file);
     }

@@ -25,7 +25,7 @@ bool secret_path(const char *dir, struct span name, char *out, size_t size, char
     }
     int n = snprintf(out, size, "%s/%.*s", dir, (int)name.n, (const char *)name.p);
     if (n < 0 || (size_t)n >= size) {
-        (void)snprintf(why, why_size, "the secrets_dir path is too long");
+        (void)snprintf(why, why_size, "the secrets_dir path is too long. Set a shorter one in the node file");
         return false;
     }
     return true;

@@ -47,7 +47,7 @@ static bool inflate_all(struct unpacking *u, struct span data, int bits, struct 
     z_stream z = {.next_in = (Bytef *)(uintptr_t)data.p, .avail_in = (uInt)data.n};
     int status = inflateInit2(&z, bits);
     if (status != Z_OK) {
-        return fail(u, "there is not enough memory to unpack the archive");
+        return fail(u, "there is not enough memory to unpack the archive. Free up memory on this node");
     }
     do {
         z.next_out = bytes_extend(out, CHUNK_BYTES);

@@ -108,7 +108,9 @@ void ftp_visit_probe(struct ftp_visit *w)
     (void)snprintf(to, sizeof to, "%.*s.2", BANK_NAME_SIZE - 3, r->name);
     if (r->endpoint->rename == RENAME_NONE) { /* Every file that is tried there is taken for one of ours. */
         if (can_look(w, BANK_DROP, r->name)) {
-            bank_found(r, BANK_CLASS_DIRECT, "the endpoint's rename setting selects this class");
+            bank_found(r, BANK_CLASS_DIRECT,
+                       "files are written directly to drop_dir, because the endpoint's rename setting turns "
+                       "renames off");
             warn_of_clear_text(w);
         }
         return;

@@ -9,7 +9,7 @@
 #define FTP_COMMAND_SIZE (FTP_VISIT_PATH_SIZE + 8)
 
 CHECK_STATIC(2 * PATH_SIZE_MAX + 2 + BANK_NAME_SIZE <= FTP_PATH_SIZE_MAX,
-             "home, directory and name make a path");
+             "FTP_PATH_SIZE_MAX must fit the home directory, a directory and a file name");
 
 struct ftp_visit {
     struct bank_request *request;

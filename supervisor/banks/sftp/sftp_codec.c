@@ -16,7 +16,8 @@ enum { ATTR_SIZE = 0x01, ATTR_UIDGID = 0x02, ATTR_PERMISSIONS = 0x04, ATTR_ACMOD
 #define STATVFS_READ_ONLY 1u
 #define PACKET_OVERHEAD 1024u /* Of a WRITE or DATA: kind, id, handle, offset, lengths. */
 
-CHECK_STATIC(SFTP_PACKET_MIN_BYTES > 2 * PACKET_OVERHEAD, "the smallest packet must hold data");
+CHECK_STATIC(SFTP_PACKET_MIN_BYTES > 2 * PACKET_OVERHEAD,
+             "SFTP_PACKET_MIN_BYTES must leave room for data after the packet overhead");
 
 /* --- The beginning ---------------------------------------------------------------------------- */
 

@@ -181,7 +181,9 @@ static void say_promise(struct sftp_visit *w)
 static void probe_direct(struct sftp_visit *w)
 {
     if (sftp_visit_is_dir_there(w, "cannot access drop_dir", w->drop)) {
-        bank_found(w->request, BANK_CLASS_DIRECT, "the endpoint's rename setting selects this class");
+        bank_found(w->request, BANK_CLASS_DIRECT,
+                   "files are written directly to drop_dir, because the endpoint's rename setting turns "
+                   "renames off");
     }
 }
 

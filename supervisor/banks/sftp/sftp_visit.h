@@ -7,7 +7,8 @@
 
 #define SFTP_VISIT_PATH_SIZE (SFTP_PATH_SIZE_MAX + 1)
 
-CHECK_STATIC(PATH_SIZE_MAX + 1 + BANK_NAME_SIZE <= SFTP_PATH_SIZE_MAX, "a directory and a name make a path");
+CHECK_STATIC(PATH_SIZE_MAX + 1 + BANK_NAME_SIZE <= SFTP_PATH_SIZE_MAX,
+             "SFTP_PATH_SIZE_MAX must fit a directory and a file name");
 
 struct sftp_visit {
     struct bank_request *request;

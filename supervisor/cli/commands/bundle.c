@@ -46,7 +46,7 @@ static void add(struct bundle *b, const char *name, struct span data)
         char name[FILE_NAME_SIZE], mode[8], uid[8], gid[8], size[12], time[12], sum[8], type, link[100],
             magic[6], version[2], rest[247];
     } head = {.type = '0', .magic = "ustar", .version = {'0', '0'}};
-    CHECK_STATIC(sizeof head == BLOCK, "a head is a block");
+    CHECK_STATIC(sizeof head == BLOCK, "a tar header must be exactly one block long");
     unsigned sum = 0;
 
     (void)snprintf(head.name, sizeof head.name, "%.30s/%.68s", b->name, name);

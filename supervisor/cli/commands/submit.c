@@ -93,7 +93,8 @@ static enum cli_exit answer(struct cli *c, const char *name, struct submit_repor
         submit_total(report->counts, is_dry_run);
     }
     if (status == CLI_DONE && is_dry_run && report->counts[UNAVAILABLE] > 0 && report->counts[REFUSED] == 0) {
-        return cli_fail(c, CLI_UNREACHED, "some payments could not be checked. None were submitted");
+        return cli_fail(c, CLI_UNREACHED,
+                        "some payments could not be checked. None were submitted. Run the command again");
     }
     return status == CLI_DONE ? submit_status(c, report->counts, report->has_unpaid) : status;
 }

@@ -186,7 +186,7 @@ enum cli_exit run_apply(struct cli *c)
     source = strcmp(path, "-") == 0 ? "standard input" : path;
     status = cli_read(c, path, CONFIG_SIZE_MAX_BYTES, &yaml);
     if (status == CLI_DONE && memchr(yaml.n == 0 ? (const uint8_t *)"" : yaml.p, '\0', yaml.n) != NULL) {
-        status = cli_fail(c, CLI_FAILED, "%s is not a text file", source);
+        status = cli_fail(c, CLI_FAILED, "%s is not a text file. Give a configuration file in YAML", source);
     }
     /* Here first: a bad file needs no cluster to say so. */
     if (status == CLI_DONE &&

@@ -65,7 +65,7 @@ enum cli_exit run_ping(struct cli *c)
     char why[512];
 
     if (strchr(address, ',') != NULL) {
-        return cli_fail(c, CLI_USAGE, "give only one address");
+        return cli_fail(c, CLI_USAGE, "give only one address, because this command checks a single node");
     }
     if (client_new(address, cli_access(c), &c->client, why, sizeof why) != SG_OK) {
         return cli_fail(c, CLI_USAGE, "%s", why);
@@ -89,7 +89,9 @@ enum cli_exit run_export(struct cli *c)
     if (c->args.option[OPTION_OUT] != NULL || c->args.option[OPTION_BEFORE] != NULL) {
         return c->args.option[OPTION_DATA_DIR] == NULL
                    ? run_archive(c)
-                   : cli_fail(c, CLI_USAGE, "creating an archive requires a running cluster");
+                   : cli_fail(c, CLI_USAGE,
+                              "creating an archive requires a running cluster. Use --connect instead of "
+                              "--data-dir");
     }
     return run_yaml(c);
 }

@@ -115,7 +115,9 @@ static enum cli_exit judge_probe(const struct cli *c, const json_t *document)
         /* A lesser class is no failure: files go there, and the table says what may need a person. */
         bool is_usable = found != NULL && strcmp(found, "unknown") != 0 && strcmp(found, "none") != 0;
         if (!is_usable || !json_is_true(json_object_get(row, "reachable"))) {
-            return cli_fail(c, CLI_FAILED, "some nodes cannot use the endpoint. See the table for the cause");
+            return cli_fail(c, CLI_FAILED,
+                            "some nodes cannot use the endpoint. For the cause, see the FAILURE column of "
+                            "the failures table, or the WHY column of the nodes table");
         }
     }
     return CLI_DONE;
@@ -215,7 +217,8 @@ enum cli_exit run_endpoint_keys(struct cli *c)
     const json_t *rows = json_object_get(document, "nodes");
     cli_show(c, document);
     if (!line_to_paste(rows, &line)) {
-        status = cli_fail(c, CLI_FAILED, "no node received a host key. See the table for the cause");
+        status = cli_fail(c, CLI_FAILED,
+                          "no node received a host key. For the cause, see the WHY column of the table");
     } else if (!do_nodes_agree(rows)) {
         status = cli_fail(c, CLI_FAILED,
                           "the nodes received different host keys. The bank may run several servers, or a "

@@ -352,8 +352,9 @@ enum cli_exit run_hash(struct cli *c)
     json_decref(document);
     if (status == CLI_CORRUPT && !offline) {
         return cli_fail(c, status,
-                        "replicas have different state at the same log index. Investigate before the next "
-                        "file is uploaded");
+                        "replicas have different state at the same log index (position in the shard's "
+                        "history), so one has wrong data. Investigate before the next file is uploaded; see "
+                        "'shardgate help replica rebuild'");
     }
     return status;
 }

@@ -26,7 +26,9 @@ enum cli_exit run_file_show(struct cli *c)
         return run_list(c);
     }
     if (c->args.option[OPTION_LIMIT] != NULL || c->args.option[OPTION_FROM] != NULL) {
-        return cli_fail(c, CLI_USAGE, "--limit and --from apply to the file's payments. Add --members");
+        return cli_fail(
+            c, CLI_USAGE,
+            "--limit and --from apply to the list of the file's payments. Add --members to show that list");
     }
     return run_generic(c);
 }

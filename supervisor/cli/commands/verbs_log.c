@@ -216,7 +216,11 @@ static enum cli_exit follow(struct cli *c, const struct wanted *w, uint64_t curs
         cli_begin_time(c);
         status = fetch(c, w->shard, cursor, PAGE_ROWS, &document);
         if (status != CLI_DONE) {
-            return cursor == 0 ? status : cli_fail(c, status, "resume with --from %" PRIu64, cursor);
+            return cursor == 0 ? status
+                               : cli_fail(c, status,
+                                          "the event stream stopped. To continue where it ended, run the "
+                                          "command again with --from %" PRIu64,
+                                          cursor);
         }
         more = json_array_size(json_object_get(document, "events")) > 0;
         cursor = number_of(document, "next") > cursor ? number_of(document, "next") : cursor;

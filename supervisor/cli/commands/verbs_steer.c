@@ -131,11 +131,13 @@ enum cli_exit run_drain(struct cli *c)
                         "again, or check with 'shardgate shards list --node %s'",
                         node);
     }
-    return count == 0 ? CLI_DONE
-                      : cli_fail(c, CLI_FAILED,
-                                 "%s still leads %zu of its groups and continues to hand them off. To wait, "
-                                 "run the command again, with a longer --timeout or with --force",
-                                 node, count);
+    return count == 0
+               ? CLI_DONE
+               : cli_fail(
+                     c, CLI_FAILED,
+                     "%s still leads %zu of its groups (shards or cluster-wide data) and continues to hand "
+                     "them off. To wait, run the command again, with a longer --timeout or with --force",
+                     node, count);
 }
 
 /* --- nodes safe-to-stop ------------------------------------------------------------------------ */
@@ -233,8 +235,8 @@ enum cli_exit run_safe_to_stop(struct cli *c)
     json_decref(document);
     return is_safe ? CLI_DONE
                    : cli_fail(c, CLI_REFUSED,
-                              "stopping %s would lose quorum for these groups. Run 'shardgate status' to see "
-                              "which nodes are down",
+                              "stopping %s would lose quorum for these groups (the shards or cluster-wide "
+                              "data listed above). Run 'shardgate status' to see which nodes are down",
                               node);
 }
 
@@ -258,11 +260,12 @@ enum cli_exit run_pin(struct cli *c)
     if (status == CLI_DONE) {
         const char *outcome = leads_text(document, "outcome");
         cli_show(c, document);
-        status =
-            strcmp(outcome, "TRANSFERRED") == 0 || strcmp(outcome, "ALREADY_LEADER") == 0
-                ? CLI_DONE
-                : cli_fail(c, CLI_FAILED,
-                           "the shard is pinned, and its leader will move to %s as soon as possible", to);
+        status = strcmp(outcome, "TRANSFERRED") == 0 || strcmp(outcome, "ALREADY_LEADER") == 0
+                     ? CLI_DONE
+                     : cli_fail(c, CLI_FAILED,
+                                "the shard is pinned, but its leader has not moved yet. The leader will move "
+                                "to %s as soon as possible",
+                                to);
     }
     json_decref(document);
     return status;

@@ -68,7 +68,9 @@ static enum cli_exit configure(struct cli *c, struct aba shard, struct bytes *se
     }
     const struct catalog_shard *s = catalog_model_shard(p.model, shard);
     if (s == NULL) {
-        status = cli_fail(c, CLI_FAILED, "%s does not define this shard", path);
+        status = cli_fail(
+            c, CLI_FAILED,
+            "%s does not define this shard. Check the routing number that you gave with --shard", path);
     } else {
         *zone = zoneinfo_get(NULL, s->settings.zone); /* paper_apply() has found it. */
         catalog_model_compose(p.model, s, "trial", settings);

@@ -176,9 +176,11 @@ static json_t *next_difference(void *impl, enum cli_exit *status)
             continue;
         }
         if (!ach_input_next_entry(f, status)) {
-            *status = *status != CLI_DONE
-                          ? *status
-                          : cli_fail(d->cli, CLI_FAILED, "%s changed while it was being read", f->input.name);
+            *status = *status != CLI_DONE ? *status
+                                          : cli_fail(d->cli, CLI_FAILED,
+                                                     "%s changed while it was being read. Run the command "
+                                                     "again when the file is complete",
+                                                     f->input.name);
             return NULL;
         }
         if ((d->marks[place / 8] & 1u << place % 8) != 0) {

@@ -24,8 +24,10 @@ static enum cli_exit decode(struct ach_input *f)
         }
         bytes_clear(&data);
         if (base64_decode(span_bytes(&text), &data) != SG_OK) {
-            status =
-                cli_fail(f->cli, CLI_FAILED, "%s begins like base64 but is not valid base64", f->input.name);
+            status = cli_fail(f->cli, CLI_FAILED,
+                              "%s begins like base64 but is not valid base64. Check that the file is "
+                              "complete, or decode it first",
+                              f->input.name);
         } else if (data.n > 0) {
             (void)fwrite(data.p, 1, data.n, out); /* input_replace() looks. */
         }
@@ -83,7 +85,7 @@ bool ach_input_next(struct ach_input *f, enum cli_exit *status)
     enum sg_err err = ach_walk_next(f->walk, &f->batch, &f->entry, why, sizeof why);
     if (err != SG_OK && err != SG_NOTFOUND) {
         progress_end();
-        *status = cli_fail(f->cli, CLI_FAILED, "%s: %s. Run 'shardgate ach check' to list all errors",
+        *status = cli_fail(f->cli, CLI_FAILED, "%s: %s. Run 'shardgate ach check FILE' to list all errors",
                            f->input.name, why);
     }
     return err == SG_OK;

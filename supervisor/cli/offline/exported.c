@@ -658,6 +658,8 @@ enum sg_err exported_call(const char *dir, const struct request *r, struct arena
     (void)aba_text(r->routing_number, s.aba);
     enum sg_err err = exported_is(dir) && verify(&s)
                           ? ask(&s)
-                          : fail(&s, SG_NOTFOUND, "no archive was found in that directory");
+                          : fail(&s, SG_NOTFOUND,
+                                 "no archive was found in that directory. Give a directory that 'shardgate "
+                                 "archive create' wrote");
     return s.damage[0] != '\0' ? fail(&s, SG_CORRUPT, s.damage) : err;
 }

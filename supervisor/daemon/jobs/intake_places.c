@@ -40,7 +40,9 @@ bool intake_places_check(const struct intake_config *c, struct bytes *why)
             return false;
         }
         if (!is_one_mount(&dir, &other)) {
-            bytes_printf(why, "cannot move files to %s from %s, which is on a different file system or mount",
+            bytes_printf(why,
+                         "cannot move files to %s from %s, which is on a different file system or mount. Put "
+                         "all intake directories on the same mount",
                          others[i], c->dir);
             return false;
         }

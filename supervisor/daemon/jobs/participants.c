@@ -123,8 +123,8 @@ static void take(struct participants *p)
     participants_release(&old);
     participants_release(&p->new_table);
     if (is_half) {
-        say(p, "the new file has fewer than half as many participants, so the previous list stays in effect. "
-               "Restart the node to accept the new file");
+        say(p, "the new file has fewer than half as many participants as the previous FedACH directory, so "
+               "the previous list stays in effect. Restart the node to accept the new file");
         p->err = SG_INVALID;
     }
     if (is_wanted && p->err != SG_EXISTS && p->err != SG_BUSY) {

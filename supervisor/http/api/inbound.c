@@ -108,7 +108,8 @@ void http_run_inbound(struct http_visit *v)
     struct span body = span_bytes(&v->x->body);
 
     if (v->target.args_count != 1 || body.n == 0) {
-        http_fail(v, SG_INVALID, "send the file as the body, and its name as ?name=");
+        http_fail(v, SG_INVALID,
+                  "send the file as the request body, and its name in the query string as ?name=FILE");
         return;
     }
     struct upload *u = arena_alloc(&v->arena, sizeof *u);

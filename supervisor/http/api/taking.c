@@ -144,9 +144,9 @@ void http_taking_begin(struct http_visit *v, struct http_taking *t, struct bytes
         return;
     }
     if (err == SG_OK && t->shard.n == 0) {
-        http_taking_find(
-            t, 1, FH_DESTINATION_AT + 1, ACH_RULE_DESTINATION,
-            "the immediate destination is not a routing number. Name the shard with routing_number");
+        http_taking_find(t, 1, FH_DESTINATION_AT + 1, ACH_RULE_DESTINATION,
+                         "the immediate destination is not a routing number. Name the shard with "
+                         "routing_number in the query string");
         err = SG_INVALID;
     }
     if (err != SG_OK) {

@@ -77,7 +77,9 @@ static enum sg_err members_read(struct node *n, struct span value, char *why, si
     for (size_t i = 0; i < n->options.founders_count; i++) {
         const uint8_t *p = value.p + i * MEMBER_RECORD_SIZE;
         if (be64_get(p) != i + 1) {
-            (void)snprintf(why, why_size, "the stored list of initial members is invalid");
+            (void)snprintf(why, why_size,
+                           "the stored list of initial members (the nodes that created the cluster) is "
+                           "invalid. Check this node's disk");
             return SG_CORRUPT;
         }
         memcpy(n->members[i].identity.b, p + 8, IDENTITY_SIZE);
@@ -212,10 +214,11 @@ static enum sg_err other_lanes_are_new(struct node *n, char *why, size_t why_siz
             return err;
         }
         if (size > 0) {
-            (void)snprintf(why, why_size,
-                           "the store of lane 0 is empty, but lane %zu has Raft groups. Put the original "
-                           "store of lane 0 back",
-                           i);
+            (void)snprintf(
+                why, why_size,
+                "the store of lane 0 is empty, but lane %zu has Raft groups, so part of the data directory "
+                "is missing. Put the original store of lane 0 (the subdirectory lane-0) back",
+                i);
             return SG_REFUSED;
         }
     }
@@ -424,7 +427,8 @@ static enum sg_err lanes_load(struct node *n, char *why, size_t why_size)
         } else if (err == SG_NOTFOUND || (err == SG_OK && memcmp(&other, &n->identity, sizeof other) != 0)) {
             (void)snprintf(why, why_size,
                            "the store of lane %zu is empty or from another data directory. Put the original "
-                           "back, because it holds Raft votes that must not be lost",
+                           "back (a lane-N subdirectory of data_dir), because it holds Raft votes that must "
+                           "not be lost",
                            i);
             err = SG_REFUSED;
         }

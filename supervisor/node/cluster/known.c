@@ -35,7 +35,9 @@ enum sg_err known_init(struct node *n, char *why, size_t why_size)
         n->founders[i].id = i + 1;
         n->members[i].founder = &n->founders[i];
         if (i > 0 && strcmp(n->founders[i - 1].name, n->founders[i].name) == 0) {
-            (void)snprintf(why, why_size, "node %s is listed twice", n->founders[i].name);
+            (void)snprintf(why, why_size,
+                           "node %s is listed twice under nodes: in the node file. Remove one of the two",
+                           n->founders[i].name);
             return SG_INVALID;
         }
     }
@@ -43,8 +45,10 @@ enum sg_err known_init(struct node *n, char *why, size_t why_size)
     const struct founder *self = node_founder_named(n, span_str(n->options.name));
     if ((self != NULL) == n->options.joins) {
         (void)snprintf(why, why_size,
-                       self == NULL ? "node %s is not listed under nodes: in its own configuration"
-                                    : "node %s is an initial member, so it cannot be configured to join",
+                       self == NULL ? "node %s is not listed under nodes: in its own configuration. Add it "
+                                      "there, or set 'join: yes' to join a running cluster"
+                                    : "node %s is an initial member, so it cannot be configured to join. "
+                                      "Remove the key join from its node file",
                        n->options.name);
         return SG_INVALID;
     }

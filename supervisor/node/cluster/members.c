@@ -128,7 +128,8 @@ const char *member_state_name(const struct node *n, uint64_t id)
     return !m->has_status ? "starting" : m->status.leaving ? "leaving" : "up";
 }
 
-CHECK_STATIC((LANES_MAX & (LANES_MAX - 1)) == 0, "numbers wrap at a power of two");
+CHECK_STATIC((LANES_MAX & (LANES_MAX - 1)) == 0,
+             "LANES_MAX must be a power of two, because numbers wrap around at it");
 
 /* Numbers begin anywhere, in each process anew, and wrap (route.c). A late frame of the process before must not
  * make those of the next one pass for old: what is far away is of another one. */

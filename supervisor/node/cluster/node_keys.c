@@ -147,7 +147,10 @@ bool node_keys_may_rotate(const struct node *n, char *why, size_t why_size)
                        "could take over from it. Check %s first",
                        same_count, node_members_count(n), n->self->name, other);
     } else if (catalog_keys_newest(n->model) >= KEYS_MAX) {
-        (void)snprintf(why, why_size, "the cluster has reached its lifetime limit of %d keys", KEYS_MAX);
+        (void)snprintf(why, why_size,
+                       "the cluster has reached its lifetime limit of %d keys, so the encryption key cannot "
+                       "be rotated again",
+                       KEYS_MAX);
     }
     return why[0] == '\0';
 }
@@ -184,7 +187,9 @@ enum sg_err node_keys_may_retire(const struct node *n, char *why, size_t why_siz
     for (uint64_t id = node_after(n, 0); id != 0; id = node_after(n, id)) {
         const struct message_node_status *s = id == n->self->id ? &own : &n->members[id - 1].status;
         if (!is_heard(n, id)) {
-            (void)snprintf(why, why_size, "node %s is unreachable, so the keys it still needs are unknown",
+            (void)snprintf(why, why_size,
+                           "node %s is unreachable, so the keys it still needs are unknown. Start that node, "
+                           "and try again",
                            n->founders[id - 1].name);
             return SG_REFUSED;
         }

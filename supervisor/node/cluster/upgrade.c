@@ -251,8 +251,10 @@ void upgrade_difference(const struct node *n, uint64_t id, char *text, size_t te
                        n->self->name, (unsigned long long)f->catalog_version);
     } else if (f->catalog_behind_ms != 0 &&
                loop_now_ms(n->lanes[0].loop) - f->catalog_behind_ms > CATALOG_BEHIND_MS) {
-        (void)snprintf(
-            text, text_size, "the node is still at catalog version %llu, but %s is at version %llu",
-            (unsigned long long)f->catalog_version, n->self->name, (unsigned long long)n->model->version);
+        (void)snprintf(text, text_size,
+                       "the node is still at catalog version %llu, but %s is at version %llu, so its copy of "
+                       "the configuration is out of date",
+                       (unsigned long long)f->catalog_version, n->self->name,
+                       (unsigned long long)n->model->version);
     }
 }

@@ -116,7 +116,7 @@ static void forward(struct call *c, uint64_t to)
                       "the leader changed while the request was being forwarded, and an earlier attempt got "
                       "no response, so the outcome is unknown");
         } else {
-            call_fail(c, SG_NOTLEADER, "the leader changed while the request was being forwarded");
+            call_fail(c, SG_NOTLEADER, "the leader changed while the request was being forwarded. Try again");
         }
         return;
     }
@@ -597,7 +597,8 @@ void route_start(struct call *c)
     case VERB_LEADER:
     case VERB_THERE:
         if (c->request.routing_number.n == 0) {
-            call_fail(c, SG_INVALID, "%s needs a routing number", call_name(c));
+            call_fail(c, SG_INVALID, "%s needs a routing number. Give the routing number of the shard",
+                      call_name(c));
         } else if (c->verb->facts.where == VERB_THERE) {
             call_try(c);
         } else {
@@ -615,8 +616,10 @@ static bool call_is_served(struct call *c)
 
     c->verb = &n->options.verbs[c->request.kind];
     if (c->verb->run == NULL || (c->verb->facts.right == RIGHT_NONE && c->hops == 0)) {
-        call_fail(c, SG_UNSUPPORTED, "node %s does not support the request '%s'", n->self->name,
-                  call_name(c));
+        call_fail(
+            c, SG_UNSUPPORTED,
+            "node %s does not support the request '%s'. The node may run an older version than the client",
+            n->self->name, call_name(c));
         return false;
     }
     if (n->state == NODE_RUNNING || c->verb->facts.where == VERB_ITSELF) {

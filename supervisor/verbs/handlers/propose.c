@@ -173,7 +173,8 @@ bool proposal_fill(struct call *c, struct lane_slot *s, struct command *out)
     if (c->request.kind == REQUEST_PROPOSALS_REJECT) {
         out->kind = COMMAND_REJECT;
     } else if (command_decode(row.act, &c->exec.arena, out) != SG_OK) {
-        call_fail(c, SG_CORRUPT, "cannot decode the proposed command");
+        call_fail(c, SG_CORRUPT,
+                  "cannot decode the proposed command. Reject the proposal, and propose the change again");
         return false;
     }
     out->by = span_str(c->name);

@@ -28,7 +28,8 @@ void verb_audit_write(struct call *c, struct lane_slot *slot)
     (void)slot;
     arena_release(&a);
     if (err != SG_OK || command.level > node_level_max(c->node)) {
-        call_fail(c, SG_INVALID, "the request does not contain valid audit records");
+        call_fail(c, SG_INVALID,
+                  "the request does not contain valid audit records. Only nodes send this request");
         return;
     }
     memset(&c->exec.proposal, 0, sizeof c->exec.proposal);

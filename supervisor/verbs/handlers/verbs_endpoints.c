@@ -306,7 +306,7 @@ static const struct endpoint_settings *endpoint_wanted(struct call *c)
             return &wanted.endpoints[i];
         }
     }
-    call_fail(c, SG_NOTFOUND, "endpoint not found in the configuration");
+    call_fail(c, SG_NOTFOUND, "endpoint not found in the configuration. Check the endpoint's name");
     return NULL;
 }
 
@@ -329,7 +329,9 @@ static struct endpoint_question *question_new(struct call *c, enum bank_op op,
     enum sg_err err = endpoint_settings_decode(span_bytes(&encoded), &q->arena, &q->endpoint);
     bytes_release(&encoded);
     if (err != SG_OK) { /* Not what came out of the catalog. */
-        call_fail(c, err, "the endpoint has settings that cannot be stored");
+        call_fail(c, err,
+                  "the endpoint has settings that cannot be stored. Check its settings with 'shardgate apply "
+                  "-f FILE --check'");
         question_free(q);
         return NULL;
     }

@@ -31,7 +31,8 @@ static bool fill_put(struct call *c, struct command *out)
     out->inbound.kind = (enum inbound_kind)kind;
     out->inbound.data = is_piece ? request_arg(&c->request, "data") : SPAN_NONE;
     if (out->inbound.data.n > INBOUND_PIECE_BYTES) {
-        call_fail(c, SG_TOOBIG, "a chunk must have at most %u bytes", INBOUND_PIECE_BYTES);
+        call_fail(c, SG_TOOBIG, "a chunk must have at most %u bytes. Send the inbound file in smaller chunks",
+                  INBOUND_PIECE_BYTES);
         return false;
     }
     return true;

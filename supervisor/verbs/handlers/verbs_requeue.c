@@ -70,7 +70,7 @@ bool answer_fill(struct call *c, struct lane_slot *s, struct command *out)
     struct span as = request_arg(&c->request, "as");
     struct span amount = request_arg(&c->request, "amount");
     if (!span_is(as, "accepted") && !span_is(as, "rejected")) {
-        call_fail(c, SG_INVALID, "as: give accepted or rejected");
+        call_fail(c, SG_INVALID, "as: give accepted or rejected, whichever the bank answered");
         return false;
     }
     if (amount.n > 0 && !view_dollars(amount, &out->answer.total)) {

@@ -96,7 +96,9 @@ void verb_restore_piece(struct call *c, struct lane_slot *slot)
                   "'shardgate nodes show %s'",
                   c->node->self->name, c->node->self->name);
     } else if (err != SG_OK) {
-        call_fail(c, err, "this chunk does not belong to the backup that the restore started with");
+        call_fail(c, err,
+                  "this chunk does not belong to the backup that the restore started with. Repeat the "
+                  "command with the original backup file");
     }
 }
 
@@ -225,9 +227,12 @@ void verb_backup_restore(struct call *c, struct lane_slot *slot)
                   "a restore needs a reason of 1 to %d bytes, which is recorded in the audit trail",
                   REASON_SIZE_MAX);
     } else if (wish.term / RESTORE_TERMS >= RESTORES_MAX || digest_is_none(&wish.backup)) {
-        call_fail(c, SG_INVALID, "the backup's term or digest is invalid");
+        call_fail(
+            c, SG_INVALID,
+            "the backup's term or digest is invalid. Check the file with 'shardgate backup verify FILE'");
     } else if (!span_is(request_arg(r, "cluster"), c->node->cluster)) {
-        call_fail(c, SG_REFUSED, "the backup belongs to cluster %s, but this cluster is %s",
+        call_fail(c, SG_REFUSED,
+                  "the backup belongs to cluster %s, but this cluster is %s. Use a backup of this cluster",
                   span_cstr(request_arg(r, "cluster"), cluster, sizeof cluster), c->node->cluster);
     } else {
         survey(c, &wish);

@@ -91,7 +91,7 @@ void verb_submit(struct call *c, struct lane_slot *s)
     c->exec.number = s->group;
     c->exec.submitted_us = loop_turn_us(c->lane->loop);
     if (c->exec.submit.transfers_count == 0) {
-        call_fail(c, SG_INVALID, "the request contains no payments");
+        call_fail(c, SG_INVALID, "the request contains no payments. Send at least one");
         return;
     }
     if (!dishonor_refuses(c)) {

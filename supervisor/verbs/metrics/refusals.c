@@ -3,7 +3,8 @@
 #include "proto/transfer_field.h"
 #include "supervisor/node/node_impl.h"
 
-CHECK_STATIC(FIELD_END <= REFUSAL_CAUSES_MAX, "each field has a counter");
+CHECK_STATIC(FIELD_END <= REFUSAL_CAUSES_MAX,
+             "REFUSAL_CAUSES_MAX must allow one counter for each payment field");
 
 /* The causes are the input fields in their order, and then "other". Return the cause of this field. */
 static size_t cause_of(enum transfer_field field)

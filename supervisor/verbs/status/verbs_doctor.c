@@ -128,15 +128,15 @@ static void look_at_endpoints(const struct node *n, json_t *rows)
     if (bad_count > 0) {
         (void)span_cstr(bad->name, name, sizeof name);
         (void)snprintf(text, sizeof text,
-                       "this node cannot use %zu of the %zu that it tried. For the cause, run 'shardgate "
-                       "endpoints show %s'",
+                       "this node cannot use %zu of the %zu endpoints that it tried. For the cause, run "
+                       "'shardgate endpoints show %s'",
                        bad_count, tried, name);
         add(rows, "FAIL", "endpoints", text);
     } else if (untried != NULL) {
         (void)span_cstr(untried->name, name, sizeof name);
         (void)snprintf(text, sizeof text,
-                       "this node reached %zu of %zu and has not tried the rest. Test one from every node "
-                       "with 'shardgate endpoints probe %s'",
+                       "this node reached %zu of %zu endpoints and has not tried the rest. Test one from "
+                       "every node with 'shardgate endpoints probe %s'",
                        tried, all->endpoints_count, name);
         add(rows, "OK", "endpoints", text);
     } else {

@@ -224,7 +224,8 @@ bool view_file_find(struct view *v, struct span file, struct arena *a, struct fi
     enum sg_err err;
 
     if (file.n == 0) {
-        return view_fail(v, SG_INVALID, "missing file number or name");
+        return view_fail(v, SG_INVALID,
+                         "missing file number or name. List the files with 'shardgate files list'");
     }
     err = is_number ? state_file(v->rows, number, a, out) : state_file_by_name(v->rows, file, a, out);
     if (err == SG_NOTFOUND) {

@@ -60,7 +60,7 @@ static bool find(struct view *v, struct span number, struct arena *a, struct inb
     }
     if (i == 0 || i != number.n) {
         return view_fail(v, SG_INVALID,
-                         "expected an inbound file number. Find it with 'shardgate inbound list'");
+                         "expected an inbound file number. Find it with 'shardgate inbound list ABA'");
     }
     enum sg_err err = state_inbound(v->rows, n, a, out);
     return err == SG_OK ||

@@ -142,7 +142,9 @@ bool view_day(struct view *v, struct span date, int64_t *from_ms, int64_t *until
     if (err != SG_OK) {
         return view_fail(v, err, "cannot read the shard's settings");
     }
-    return zone != NULL || view_fail(v, SG_INVALID, "the shard's time zone is not installed on this machine");
+    return zone != NULL ||
+           view_fail(v, SG_INVALID,
+                     "the shard's time zone is not installed on this machine. Install the tzdata package");
 }
 
 static bool ledger_read(struct view *v, int64_t *from_ms, int64_t until_ms, json_t *o)

@@ -64,7 +64,8 @@ static json_t *view_value(const struct transfer_field_info *f, const struct tran
     case FIELD_TYPE_U64:
         break;
     }
-    check_failed(__FILE__, __LINE__, "an input field has a JSON form");
+    check_failed(__FILE__, __LINE__,
+                 "an input field has a type with no JSON form. This is a bug; please report it");
 }
 
 /* Add the fields that were submitted, after id and routing_number. */

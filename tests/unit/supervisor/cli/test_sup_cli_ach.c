@@ -135,7 +135,7 @@ static void show_masks(void **state)
     assert_null(strstr(f->output, "******"));
     input_of(f, 0, "2", false);
     assert_int_equal(cli_run(f, (const char *const[]){"ach", "show", f->path, NULL}), CLI_FAILED);
-    assert_non_null(strstr(f->errors, "Run 'shardgate ach check' to list all errors"));
+    assert_non_null(strstr(f->errors, "Run 'shardgate ach check FILE' to list all errors"));
 }
 
 /* The order of entries and their trace numbers are no difference. */
