@@ -121,7 +121,8 @@ static const char *request_fault(const struct wire_why *why)
         return "the request is malformed";
     }
     if (why->fault == WIRE_FAULT_VERSION) {
-        return "the request uses a protocol version that this node does not support";
+        return "the request uses a protocol version that this node does not support. Use a client of the "
+               "node's release";
     }
     if (why->fault == WIRE_FAULT_UNKNOWN && !why->is_inside) {
         return "the request has a field that this node does not support";
@@ -156,11 +157,12 @@ enum sg_err request_decode(struct span data, struct arena *a, struct request *ou
                    : SG_INVALID;
     }
     if (out->transfers_count > 0 && out->dry_run_count > 0) {
-        *why = "the request is both a submission and a dry run";
+        *why = "the request is both a submission and a dry run. Send them as separate requests";
         return SG_INVALID;
     }
     if (out->transfers_count + out->dry_run_count > 0 && out->kind != REQUEST_SUBMIT) {
-        *why = "the request contains payments but is not a submission";
+        *why =
+            "the request contains payments but is not a submission. Send payments only with a submit request";
         return SG_INVALID;
     }
     return SG_OK;

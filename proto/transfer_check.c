@@ -228,7 +228,9 @@ static bool check_rdfi(const struct transfer *t, struct why *w)
 static bool check_cipher(const struct transfer *t, struct why *w)
 {
     return t->cipher.n == 0 || w->level >= LEVEL_CIPHER ||
-           rejection_add(w->r, FIELD_CIPHER, "cipher needs a newer format version than the cluster's");
+           rejection_add(
+               w->r, FIELD_CIPHER,
+               "cipher needs a newer format version than the cluster's (see 'shardgate upgrade status')");
 }
 
 /* The rules say to drop what does not fit; that would pay somebody else. */
@@ -449,9 +451,9 @@ static bool check_original(const struct transfer *t, struct why *w)
 static bool check_trace_sequence(const struct transfer *t, struct why *w)
 {
     return t->trace_sequence == 0 || (w->level >= LEVEL_KEPT_TRACES && t->trace_sequence <= TRACE_KEPT_MAX) ||
-           rejection_add(
-               w->r, FIELD_TRACE_SEQUENCE,
-               "trace_sequence is too high to be kept, or needs a newer format version than the cluster's");
+           rejection_add(w->r, FIELD_TRACE_SEQUENCE,
+                         "trace_sequence is too high to be kept, or needs a newer format version than the "
+                         "cluster's (see 'shardgate upgrade status')");
 }
 
 static bool check_hold(const struct transfer *t, struct why *w)
@@ -477,7 +479,9 @@ static bool check_consent(const struct transfer *t, struct why *w)
                              "consent needs format version 3 (see 'shardgate upgrade status')");
     }
     return !t->consent || t->retries.n > 0 ||
-           rejection_add(w->r, FIELD_CONSENT, "consent is allowed only with retries");
+           rejection_add(w->r, FIELD_CONSENT,
+                         "consent is allowed only with retries, the field that names the returned debit to "
+                         "present again");
 }
 
 static bool check_metadata(const struct transfer *t, struct why *w)

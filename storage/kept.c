@@ -54,7 +54,8 @@ enum sg_err kept_mark(struct kv *kv, struct kv_txn *txn, uint64_t group, uint64_
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != 8) {
-        return kv_corrupt(kv, KV_META, mark_key(key, group), "invalid file cache marker");
+        return kv_corrupt(kv, KV_META, mark_key(key, group),
+                          "the stored marker of the file cache is damaged");
     }
     *number = be64_get(value.p);
     return SG_OK;
@@ -120,7 +121,8 @@ enum sg_err kept_keyed(struct kv *kv, struct kv_txn *txn, uint64_t group, uint32
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != KEYED_SIZE) {
-        return kv_corrupt(kv, KV_META, other_key(at, group, 'k'), "invalid file cache key");
+        return kv_corrupt(kv, KV_META, other_key(at, group, 'k'),
+                          "a stored key of the file cache is damaged");
     }
     *key = be32_get(value.p);
     *number = be64_get(value.p + 4);
@@ -186,7 +188,8 @@ enum sg_err kept_copied(struct kv *kv, struct kv_txn *txn, uint64_t group, uint6
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != 8) {
-        return kv_corrupt(kv, KV_META, other_key(key, group, 'c'), "invalid audit copy cursor");
+        return kv_corrupt(kv, KV_META, other_key(key, group, 'c'),
+                          "the stored progress of the audit copies is damaged");
     }
     *cursor = be64_get(value.p);
     return SG_OK;

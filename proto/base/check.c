@@ -17,11 +17,15 @@ void check_failed(const char *file, int line, const char *condition)
     void (*say)(const char *text) = atomic_load(&listener);
     char text[512];
     if (say != NULL) {
-        (void)snprintf(text, sizeof(text), "CHECK failed: %s:%d: %s", file, line, condition);
+        (void)snprintf(text, sizeof(text),
+                       "CHECK failed: %s:%d: %s (this is a bug in Shardgate; please report it)", file, line,
+                       condition);
         say(text);
         abort();
     }
-    int n = snprintf(text, sizeof(text), "CHECK failed: %s:%d: %s\n", file, line, condition);
+    int n = snprintf(text, sizeof(text),
+                     "CHECK failed: %s:%d: %s (this is a bug in Shardgate; please report it)\n", file, line,
+                     condition);
     size_t size = n < 0 ? 0 : (size_t)n;
     if (size >= sizeof(text)) {
         size = sizeof(text) - 1;

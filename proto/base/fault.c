@@ -79,7 +79,8 @@ static void fault_read_environment(void)
 
 static void fault_strike(const struct fault *f)
 {
-    (void)fprintf(stderr, "fault %s: signal %d\n", f->name, f->signal);
+    (void)fprintf(stderr, "fault %s: signal %d is raised on purpose, because SHARDGATE_FAULT is set\n",
+                  f->name, f->signal);
     /* raise() signals this thread, so nothing after the point runs before the
      * signal does; kill() may pick another thread and let this one run on. */
     (void)raise(f->signal);

@@ -108,10 +108,13 @@ enum sg_err host_key_parse(struct span text, struct host_key *out, char *why, si
     }
     struct span rest = span_bytes(&out->blob);
     if (!take_string(&rest, &inner) || !span_eq(inner, out->type)) {
-        return fail(out, why, why_size, "the key does not match its stated type");
+        return fail(out, why, why_size,
+                    "the key does not match its stated type. Copy the whole host key again");
     }
     if (!types[which].is_whole(rest)) {
-        return fail(out, why, why_size, "the key is damaged, or is an RSA key of fewer than 1024 bits");
+        return fail(out, why, why_size,
+                    "the key is damaged, or is an RSA key of fewer than 1024 bits. Ask the bank for its host "
+                    "key again");
     }
     return SG_OK;
 }

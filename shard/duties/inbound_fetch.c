@@ -38,7 +38,8 @@ void errand_watch(struct inbound_errand *x)
     }
     if (x->size_bytes > INBOUND_SIZE_MAX_BYTES) {
         (void)snprintf(reason, sizeof reason,
-                       "its size is %" PRIu64 " MiB, and the limit is %u MiB. Ask the bank to split it",
+                       "the file's size is %" PRIu64
+                       " MiB, and the limit is %u MiB. Ask the bank to split it",
                        x->size_bytes >> 20, INBOUND_SIZE_MAX_BYTES >> 20);
         errand_fail(x, 0, reason);
     } else if (x->size_bytes > 0 && (!w->is_half || is_late)) {
@@ -98,7 +99,10 @@ static void on_stored(void *owner, enum sg_err err, const struct command_result 
         k->due_ms[INBOUND_BY_HAND] = 0;
     }
     if (err != SG_OK || result->err != SG_OK) {
-        errand_put_off(k->errand, err != SG_OK ? sg_err_text(err) : "a command was refused");
+        errand_put_off(k->errand,
+                       err != SG_OK
+                           ? sg_err_text(err)
+                           : "the shard refused to record the inbound file; the leader will try again");
         return;
     }
     FAULT_POINT("inbound.stored");
@@ -137,7 +141,9 @@ static void compare_done(struct work *w)
     }
     if (x->err == SG_CONFLICT) {
         errand_fail(x, x->number,
-                    x->dir == INBOUND_BY_HAND ? "its content does not match its SHA-256" : CHANGED);
+                    x->dir == INBOUND_BY_HAND ? "the stored content does not match its SHA-256. Load the "
+                                                "file again with 'shardgate inbound put ABA FILE'"
+                                              : CHANGED);
     } else if (x->err != SG_OK) {
         duty_judge(x->owner->env, x->err, "an inbound file");
         errand_put_off(x, sg_err_text(x->err));
@@ -167,7 +173,9 @@ static void on_piece(void *owner, enum sg_err err, const struct command_result *
     struct inbound_errand *x = k->errand;
     x->pieces_count--;
     if (err != SG_OK || result->err != SG_OK) {
-        x->lost = err != SG_OK ? sg_err_text(err) : "a piece was refused";
+        x->lost = err != SG_OK
+                      ? sg_err_text(err)
+                      : "the shard refused to store a piece of the inbound file; the leader will try again";
     } else {
         FAULT_POINT("inbound.piece");
         uint64_t left = x->size_bytes - x->stored_bytes;
@@ -310,7 +318,7 @@ static void hashed(struct inbound_errand *x)
     if (w != NULL && errand_still_ms(x, w) >= INBOUND_WAIT_MS) {
         errand_fail(x, 0,
                     "the file ends without its file control record. Ask the bank for the rest, or process it "
-                    "as it is with 'shardgate inbound retry'");
+                    "as it is with 'shardgate inbound retry ABA N'");
     } else {
         errand_next(x);
     }

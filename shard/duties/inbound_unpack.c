@@ -13,7 +13,10 @@ static void on_ended(void *owner, enum sg_err err, const struct command_result *
 {
     struct inbound *k = owner;
     if (err != SG_OK || result->err != SG_OK) {
-        errand_put_off(k->errand, err != SG_OK ? sg_err_text(err) : "a command was refused");
+        errand_put_off(k->errand,
+                       err != SG_OK
+                           ? sg_err_text(err)
+                           : "the shard refused to record the unpacked file; the leader will try again");
     } else {
         errand_next(k->errand);
     }
@@ -139,7 +142,8 @@ static void read_done(struct work *w)
         return;
     }
     if (x->err == SG_NOTFOUND) {
-        end_packed(x, "its content is no longer stored. Load the file again with 'shardgate inbound put'");
+        end_packed(x, "the file's content is no longer stored. Load the file again with 'shardgate inbound "
+                      "put ABA FILE'");
         return;
     }
     if (x->err != SG_OK) {
@@ -171,7 +175,7 @@ void errand_unpack(struct inbound_errand *x, const struct inbound_row *packed)
     if (packed->size_bytes > INBOUND_PACKED_MAX_BYTES) {
         char why[REASON_SIZE_MAX];
         (void)snprintf(why, sizeof why,
-                       "its size is %" PRIu64
+                       "the file's size is %" PRIu64
                        " MiB, and the limit for unpacking is %u MiB. Ask the bank to split it",
                        packed->size_bytes >> 20, INBOUND_PACKED_MAX_BYTES >> 20);
         end_packed(x, why);

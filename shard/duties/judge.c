@@ -112,8 +112,9 @@ static struct span find_own_file(struct submitter *q, const struct transfer *t, 
     arena_release(&a);
     if (name.n > 0) {
         rejection_add(out, FIELD_NONE,
-                      "Shardgate built this file, as " SPAN_FMT ", so its payments would be paid twice. "
-                      "If the bank rejected it, use 'shardgate files requeue'",
+                      "Shardgate built this file, as " SPAN_FMT
+                      ", so its payments would be paid twice. If the bank rejected it, use 'shardgate files "
+                      "requeue FILE'",
                       SPAN_ARG(name));
     } else if (err != SG_OK && err != SG_NOTFOUND) {
         rejection_add(out, FIELD_NONE,
@@ -127,7 +128,8 @@ bool judge_refuses(struct submitter *q, struct transfer *t, struct arena *texts,
     struct rejection r;
     rejection_init(&r);
     if (t->cipher.n > 0) {
-        rejection_add(&r, FIELD_CIPHER, "cipher: only nodes may set this field");
+        rejection_add(&r, FIELD_CIPHER,
+                      "cipher: only nodes may set this field. Submit the payment without it");
     } else if (reversal_complete(q->env, t, texts, &r) == SG_OK &&
                (transfer_admit(&q->env->settings->s, t, today_for(q->env, t), &r) ||
                 !rejection_has(&r, FIELD_RDFI))) {
@@ -179,7 +181,8 @@ bool judge_applies_nocs(struct submitter *q, struct transfer *t, struct arena *t
     if (err != SG_OK && s->shard.apply_nocs && !may_have_answer(q, t)) {
         rejection_init(&faults);
         rejection_add(&faults, FIELD_NONE,
-                      "the leader cannot read its NOCs (apply_nocs). Submit the payment again");
+                      "the leader cannot read its NOCs (apply_nocs), so the payment was not accepted. Submit "
+                      "the payment again");
         *out = (struct submit_result){.id = t->id, .shard = q->env->routing_number};
         submit_result_reject(out, &faults, texts);
         return false;
@@ -192,7 +195,8 @@ bool judge_applies_nocs(struct submitter *q, struct transfer *t, struct arena *t
     *t = applies ? corrected : *t;
     out->note = span_str(
         arena_printf(texts, "%s (item %" PRIu64 " of 'shardgate nocs list'): update your records%s" SPAN_FMT,
-                     applies ? "it was corrected by a NOC" : "its receiver has a NOC that was not applied",
+                     applies ? "the payment was corrected by a NOC"
+                             : "the payment's receiver has a NOC that was not applied",
                      nocs.newest, out->note.n > 0 ? "; " : "", SPAN_ARG(out->note)));
     return true;
 }

@@ -55,10 +55,12 @@ bool file_try(struct file_try *t, const struct ach_entry *entries, size_t count)
         return fail(t, "reading the built file back", why);
     }
     if (!ach_totals_eq(&found, &t->totals)) {
-        return fail(t, "reading the built file back", "the parser's totals differ from the builder's");
+        return fail(t, "reading the built file back",
+                    "the parser's totals differ from the builder's. This is a bug; please report it");
     }
     return is_in_balance(t, &found, entries, count) ||
-           fail(t, "reading the built file back", "the file's totals do not match its payments");
+           fail(t, "reading the built file back",
+                "the file's totals do not match its payments. This is a bug; please report it");
 }
 
 /* --- Which rule, and which field --------------------------------------------------------- */

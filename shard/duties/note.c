@@ -269,7 +269,7 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
         (notes & NOTE_NO_MONEY) != 0 ? "the amount is 0, so the entry carries its addenda and moves no money"
                                      : "",
         (notes & NOTE_STALE) != 0 && r->outcome == OUTCOME_ACCEPTED
-            ? "effective_date is more than a week in the past, so it gets the next possible date"
+            ? "effective_date is more than a week in the past, so the payment gets the next possible date"
             : "",
         (notes & NOTE_PAYROLL_MISSING) != 0
             ? "Nacha requires the description PAYROLL, in upper case, on PPD credits for wages"
@@ -282,10 +282,10 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
         (notes & NOTE_PURCHASE_MISUSED) != 0 ? "the description PURCHASE is for debits, and this is a credit"
                                              : "",
         (notes & NOTE_OVER_MAX) != 0
-            ? "the amount is over limits.same_day_max_cents, so it settles on the next banking day"
+            ? "the amount is over limits.same_day_max_cents, so the payment settles on the next banking day"
             : "",
         (notes & NOTE_SAME_DAY_LATE) != 0 && !r->held
-            ? "the same-day deadline has passed, so it is dated the next banking day"
+            ? "the same-day deadline has passed, so the payment is dated the next banking day"
             : "",
         r->outcome == OUTCOME_ACCEPTED && !r->held ? crowd : "",
         twin,

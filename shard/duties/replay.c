@@ -106,7 +106,8 @@ bool replay_review(struct duty_env *e, struct transfer *t, struct arena *texts, 
         rejection_add(&r, FIELD_ID, REASON_ID_USED);
         if (!span_eq(filled.originator, first.originator)) {
             rejection_add(&r, FIELD_ORIGINATOR,
-                          "originator: the ID belongs to a payment of another originator");
+                          "originator: the ID belongs to a payment of another originator. Give this payment "
+                          "its own ID");
         }
         answer->more_errors = arena_dup(texts, rejection_more(&r));
         answer->reason = span_str(arena_printf(

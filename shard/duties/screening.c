@@ -130,7 +130,8 @@ static void decide_late(struct screening *s, const struct screening_job *j, cons
                                                    [SCREENING_REFUSE] = SCREEN_REFUSE};
     const struct screening_settings *set = &j->settings->s.shard.screening;
     if (set->way.url.n == 0) {
-        decide(s, &t->transfer, SCREEN_HOLD, "screening was turned off, so an operator must decide", false);
+        decide(s, &t->transfer, SCREEN_HOLD,
+               "screening was turned off, so an operator must decide whether to release this payment", false);
     } else {
         decide(s, &t->transfer, verdicts[set->otherwise],
                "the screening service did not answer before its deadline", true);

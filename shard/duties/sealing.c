@@ -150,8 +150,8 @@ static void tell_clock(struct sealing *s, const struct sealing_job *j)
     }
     s->is_clock_told = true;
     (void)snprintf(text, sizeof text,
-                   "the clock of %s shows %s, but the shard's log has reached %s. Files are dated by the "
-                   "log. Correct the clocks",
+                   "the clock of %s shows %s, but the shard has already recorded the later time %s, and "
+                   "dates its files by that. Correct the clocks",
                    s->env->node_name, time_text(j->now_ms, now), time_text(j->time_ms, time));
     duty_alert(s->env, 0, text);
 }

@@ -90,7 +90,7 @@ static bool choose_modifier(struct draft *d)
     struct sealing_job *j = d->job;
     enum sg_err err = state_modifier(d->rows, j->creation_day, &d->file.header.modifier);
     if (err != SG_OK) {
-        set_error(j, err, "file ID modifiers");
+        set_error(j, err, "cannot read the day's file ID modifiers");
         return false;
     }
     if (FAULT_BUG("modifier-from-clock")) {
@@ -262,12 +262,12 @@ static void find_misfits(struct draft *d)
                        ? 0
                        : misfits_find(&d->file, d->entries, d->count, d->arena, &misfits);
     if (d->file.err != SG_INVALID) {
-        set_error(j, d->file.err, "the file's payments");
+        set_error(j, d->file.err, "cannot read the file's payments");
     } else if (count > 0) {
         encode_quarantine(d, misfits, count);
         d->count = 0;
     } else {
-        set_broken(j, "no single payment is the cause", d->file.why);
+        set_broken(j, "the file is invalid, and no single payment is the cause", d->file.why);
     }
 }
 
@@ -294,7 +294,8 @@ static void seal(struct draft *d)
             .why = span_str(
                 "the payment alone exceeds a file's limits (limits.max_lines and limits.max_file_cents)")};
         if (j->level < LEVEL_QUARANTINE) {
-            set_broken(j, "splitting into files", "the first payment alone exceeds the shard's file limits");
+            set_broken(j, "cannot split the payments into files",
+                       "the first payment alone exceeds the shard's file limits");
         } else {
             encode_quarantine(d, &first, 1);
         }
@@ -308,7 +309,7 @@ static void seal(struct draft *d)
                          .sequence = d->counters.next_file};
     char name[ACH_NAME_SIZE], why[160];
     if (name_render(&d->settings.shard, &n, name, why, sizeof why) != SG_OK) {
-        set_broken(j, "the file's name", why);
+        set_broken(j, "cannot make the file's name", why);
         return;
     }
     struct file_source source;
@@ -397,7 +398,7 @@ static void work_on_window(struct sealing_job *j, struct rows *rows, struct aren
     begin_walk(j, &w->id);
     enum sg_err err = state_settings_at(rows, w->settings_version, j->level, a, &d.settings);
     if (err != SG_OK) {
-        set_error(j, err, "the window's settings");
+        set_error(j, err, "cannot read the window's settings");
         return;
     }
     err = state_counters(rows, &d.counters);
@@ -407,7 +408,7 @@ static void work_on_window(struct sealing_job *j, struct rows *rows, struct aren
     }
     err = date(&d);
     if (err != SG_OK) {
-        set_error(j, err, "the last file");
+        set_error(j, err, "cannot read the last file");
         return;
     }
     file_share_init(&d.share, a);
@@ -419,7 +420,7 @@ static void work_on_window(struct sealing_job *j, struct rows *rows, struct aren
     err = gather(&d);
     size_t found = d.count;
     if (err != SG_OK) {
-        set_error(j, err, "the window's payments");
+        set_error(j, err, "cannot read the window's payments");
     } else if (found > 0) {
         seal(&d);
         walk_back(&d, found);
@@ -473,7 +474,7 @@ static bool go_on(struct sealing_job *j, struct rows *rows, struct arena *a)
         err = add_rest(j, rows, a, &draft);
     }
     if (err != SG_OK) {
-        set_error(j, err, "the file that is being sealed");
+        set_error(j, err, "cannot read the file that is being sealed");
     }
     return true;
 }
@@ -484,7 +485,7 @@ static void choose_window(struct sealing_job *j, struct rows *rows, struct arena
     size_t count;
     enum sg_err err = state_windows_open_work(rows, a, &windows, &count);
     if (err != SG_OK) {
-        set_error(j, err, "open windows");
+        set_error(j, err, "cannot read the open windows");
         return;
     }
     for (size_t i = 0; i < count; i++) {

@@ -78,7 +78,7 @@ enum sg_err applied_row_get(struct rows *r, struct applied_row *out)
     }
     if (applied_row_decode(value, out) != SG_OK) {
         return kv_corrupt(r->kv, KV_STATE, applied_row_key(place, key),
-                          "the applied index record cannot be read");
+                          "the record of the last applied Raft log entry cannot be read");
     }
     return SG_OK;
 }
@@ -90,7 +90,7 @@ enum sg_err applied_row_expect(struct rows *r, struct applied_row *out)
     enum sg_err err = applied_row_get(r, out);
     if (err == SG_NOTFOUND && rows_place(r, &place) == SG_OK) {
         return kv_corrupt(r->kv, KV_STATE, applied_row_key(place, key),
-                          "the applied index record is missing");
+                          "the record of the last applied Raft log entry is missing");
     }
     return err;
 }

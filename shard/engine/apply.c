@@ -55,7 +55,7 @@ static enum sg_err apply_entry(struct apply_job *job, struct rows *rows, struct 
             uint8_t key[8]; /* No level falls. Without the set hash nobody would miss what else is gone. */
             be64_put(key, rows->group);
             err = kv_corrupt(rows->kv, KV_STATE, span_of(key, sizeof(key)),
-                             "the format version record is missing");
+                             "the format version record is missing from this replica's stored data");
         }
         row->has_set = rows->level >= LEVEL_COMPARE;
     } else if (e->type == RAFT_CHANGE) {
@@ -113,7 +113,7 @@ static enum sg_err read_applied(struct apply_job *job, struct rows *rows, struct
         uint8_t key[8];
         be64_put(key, rows->group);
         return kv_corrupt(rows->kv, KV_STATE, span_of(key, sizeof(key)),
-                          "the applied index record has an unexpected value");
+                          "the record of the last applied Raft log entry has an unexpected value");
     }
     return SG_OK;
 }

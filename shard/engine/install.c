@@ -72,18 +72,18 @@ static enum sg_err read_row(const struct slice *s, uint64_t *at, struct span *ke
     struct install_job *job = s->job;
     uint8_t sizes[SNAPSHOT_ROW_HEAD_SIZE];
     if (spool_read(job->spool, *at, sizes, sizeof(sizes)) != SG_OK) {
-        return damaged(s, "the snapshot ends in the middle of a row");
+        return damaged(s, "the received snapshot is damaged: it ends in the middle of a row");
     }
     size_t key_size = be32_get(sizes);
     size_t value_size = be32_get(sizes + 4);
     if (key_size == 0 || key_size > KEY_SIZE_MAX_BYTES - 8 || value_size > RECORD_SIZE_MAX_BYTES) {
-        return damaged(s, "a snapshot row exceeds the size limit");
+        return damaged(s, "the received snapshot is damaged: a row exceeds the size limit");
     }
     bytes_clear(&job->row);
     be64_put(bytes_extend(&job->row, 8), s->p->place);
     uint8_t *p = bytes_extend(&job->row, key_size + value_size);
     if (spool_read(job->spool, *at + sizeof(sizes), p, key_size + value_size) != SG_OK) {
-        return damaged(s, "the snapshot ends in the middle of a row");
+        return damaged(s, "the received snapshot is damaged: it ends in the middle of a row");
     }
     *key = span_of(job->row.p, 8 + key_size);
     *value = span_of(job->row.p + 8 + key_size, value_size);
@@ -104,11 +104,12 @@ static enum sg_err read_applied(const struct slice *s)
         return err;
     }
     if (key.n != APPLIED_KEY_SIZE || key.p[8] != 0 || applied_row_decode(value, &row) != SG_OK) {
-        return damaged(s, "the snapshot has no applied index record");
+        return damaged(s,
+                       "the received snapshot is damaged: it does not say which Raft log entry it ends at");
     }
     if (row.index != head->index || row.term != head->term || row.conf_index != head->conf_index ||
         !span_eq(row.conf, span_bytes(&head->conf))) {
-        return damaged(s, "the snapshot does not match its header");
+        return damaged(s, "the received snapshot is damaged: it does not match its header");
     }
     s->p->digest = row.digest;
     s->p->said_set = row.set;
@@ -167,7 +168,7 @@ static enum sg_err check_set(const struct slice *s)
     }
     return s->p->set == s->p->said_set || FAULT_BUG("snapshot-without-folds")
                ? SG_OK
-               : damaged(s, "the snapshot's rows do not match its hash");
+               : damaged(s, "the received snapshot is damaged: its rows do not match its hash");
 }
 
 static enum sg_err write(struct slice *s)
@@ -268,7 +269,7 @@ static enum sg_err slice_run(struct slice *s)
     case INSTALL_DONE:
         break;
     }
-    check_failed(__FILE__, __LINE__, "an installation that is done is not run");
+    check_failed(__FILE__, __LINE__, "a finished snapshot installation was run again");
 }
 
 static enum sg_err install_run(struct writer_job *writer_job, struct kv *kv, struct kv_txn *txn)

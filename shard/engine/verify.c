@@ -9,13 +9,16 @@ static const char *log_contradicts(const struct group_finding *f, const struct l
                                    uint64_t last_term, uint64_t applied_entry_term,
                                    const struct applied_row *applied)
 {
-    return f->first > mark->index + 1     ? "entries are missing between the snapshot and the log"
-           : f->last < mark->index        ? "the log ends before the snapshot"
-           : last_term > f->term          ? "the last log entry has a higher term than the stored term"
-           : applied->index > f->last     ? "the applied index is past the end of the log"
-           : applied->index < mark->index ? "the applied index is before the start of the compacted log"
+    return f->first > mark->index + 1
+               ? "the replica is damaged: entries are missing between the snapshot and the log"
+           : f->last < mark->index ? "the replica is damaged: the log ends before the snapshot"
+           : last_term > f->term
+               ? "the replica is damaged: the last log entry has a higher term than the stored term"
+           : applied->index > f->last ? "the replica is damaged: the applied index is past the end of the log"
+           : applied->index < mark->index
+               ? "the replica is damaged: the applied index is before the start of the compacted log"
            : applied_entry_term != 0 && applied_entry_term != applied->term
-               ? "the applied entry's term does not match the log"
+               ? "the replica is damaged: the applied entry's term does not match the log"
                : NULL;
 }
 

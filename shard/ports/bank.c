@@ -179,9 +179,9 @@ void bank_found(struct bank_request *r, enum bank_class found, const char *why)
     bool is_refused = rename == RENAME_POSIX && found != BANK_CLASS_FULL;
     char text[BANK_TEXT_SIZE];
 
-    (void)snprintf(text, sizeof text, "%s%.200s",
-                   is_refused ? "rename: posix is set, but the server lacks it: " : "",
-                   found < most ? "the endpoint's rename setting limits its class" : why);
+    (void)snprintf(
+        text, sizeof text, "%s%.200s", is_refused ? "rename: posix is set, but the server lacks it: " : "",
+        found < most ? "the endpoint's rename setting limits its class (its delivery guarantee)" : why);
     memcpy(r->text, text, sizeof text);
     r->found = is_refused ? BANK_CLASS_NONE : found < most ? most : found;
     r->answer = is_refused ? BANK_FAILED : BANK_OK;

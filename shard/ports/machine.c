@@ -74,8 +74,8 @@ enum sg_err rows_place(struct rows *r, uint64_t *place)
         CHECK((r->group & (PLACE_BIT | PLACE_RECORD_BIT)) == 0);
         enum sg_err err = kv_get(r->kv, r->txn, KV_STATE, place_key(r->group, key), &value);
         if (err == SG_OK && (value.n != 1 || value.p[0] > 1)) {
-            err =
-                kv_corrupt(r->kv, KV_STATE, place_key(r->group, key), "invalid location of the shard's rows");
+            err = kv_corrupt(r->kv, KV_STATE, place_key(r->group, key),
+                             "the record that locates the shard's rows in the store is damaged");
         }
         if (err != SG_OK && err != SG_NOTFOUND) {
             return err;
@@ -281,5 +281,5 @@ enum sg_err rows_expect_set(struct rows *r, uint64_t set)
     }
     be64_put(key, r->group);
     return kv_corrupt(r->kv, KV_STATE, span_of(key, sizeof key),
-                      "the rows do not match their set hash, so some are missing or extra");
+                      "the replica's stored rows do not match their checksum, so some are missing or extra");
 }

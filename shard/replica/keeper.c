@@ -310,8 +310,9 @@ static void build_done(struct work *work)
         fetch_next(k);
     } else if (f->err == SG_CONFLICT || f->err == SG_CORRUPT) {
         char why[384];
-        (void)snprintf(why, sizeof(why), "file %" PRIu64 " cannot be made as it was sealed: %s", f->file,
-                       f->why);
+        (void)snprintf(why, sizeof(why),
+                       "file %" PRIu64 " cannot be rebuilt from this replica's data as it was sealed: %s",
+                       f->file, f->why);
         k->blamed = f->err == SG_CONFLICT ? f->file : k->blamed;
         end(f);
         k->o.damaged(k->o.impl, why);

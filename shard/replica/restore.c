@@ -50,7 +50,7 @@ static enum sg_err put(const struct group_store *s, uint64_t group, enum kv_tabl
 {
     struct bytes whole = BYTES_NONE;
     if ((key.n == 0 && table == KV_STATE) || key.n > KEY_SIZE_MAX_BYTES - FRONT_SIZE) {
-        return senseless(s->kv, group, "a key in the backup has an invalid size");
+        return senseless(s->kv, group, "the backup is damaged: a key has an invalid size");
     }
     bytes_append_span(&whole, span_str(table == KV_META ? "f" : ""));
     be64_put(bytes_extend(&whole, 8), group);
@@ -71,7 +71,8 @@ static enum sg_err apply(const struct group_store *s, uint64_t group, struct spa
         return err;
     }
     if (key.n != COMMAND_KEY_SIZE || be64_get(key.p) <= applied.index) {
-        return senseless(s->kv, group, "a log entry in the backup is not after its applied index");
+        return senseless(s->kv, group,
+                         "the backup is damaged: it has a Raft log entry that its data already includes");
     }
     uint64_t index = be64_get(key.p);
     uint64_t term = be64_get(key.p + 8);
@@ -90,7 +91,7 @@ enum sg_err restore_piece(struct kv *kv, struct kv_txn *txn, uint64_t group, str
         size_t left = piece.n - at;
         if (left < RECORD_HEAD_SIZE ||
             (uint64_t)be32_get(head + 1) + be32_get(head + 5) > left - RECORD_HEAD_SIZE) {
-            return senseless(kv, group, "a record in the backup is truncated");
+            return senseless(kv, group, "the backup is damaged: a record is truncated");
         }
         struct span key = span_of(head + RECORD_HEAD_SIZE, be32_get(head + 1));
         struct span value = span_of(head + RECORD_HEAD_SIZE + key.n, be32_get(head + 5));
@@ -99,7 +100,7 @@ enum sg_err restore_piece(struct kv *kv, struct kv_txn *txn, uint64_t group, str
               : head[0] == RESTORE_KEPT ? put(&s, group, KV_META, key, value)
               : head[0] == RESTORE_COMMAND
                   ? apply(&s, group, key, value)
-                  : senseless(kv, group, "a record in the backup has an unknown type");
+                  : senseless(kv, group, "the backup is damaged: a record has an unknown type");
     }
     return err;
 }
@@ -116,7 +117,8 @@ enum sg_err restore_step(struct kv *kv, struct kv_txn *txn, uint64_t group, stru
         return err;
     }
     if (applied.term >= r->floor) {
-        return senseless(kv, group, "the backup has a later term than the restore expects");
+        return senseless(
+            kv, group, "the backup has a later Raft term than the restore expects, so it cannot be restored");
     }
     /* The group may have been restored since the backup was taken, from this very one: each of these lives has used
      * numbers of its own. */

@@ -70,7 +70,7 @@ static enum sg_err apply_kind(struct apply *a)
     case COMMAND_KINDS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has a kind");
+    check_failed(__FILE__, __LINE__, "a decoded command has an unknown kind");
 }
 
 /* Its proposer went by a level that is not in this log yet: a bug, and the same

@@ -148,7 +148,8 @@ static bool judge(struct ack_call *c, const struct bank_request *r)
     }
     if (r->is_cut || !holds(span_bytes(&r->content), wanted)) {
         (void)snprintf(text, sizeof text,
-                       "the bank's %.100s does not contain \"%s\", so the file is not confirmed. Read it",
+                       "the bank's %.100s does not contain \"%s\", so the file is not confirmed. Read that "
+                       "acknowledgment",
                        c->found, span_cstr(wanted, want, sizeof want));
         tell_once(k, c->file, text);
         return false;
@@ -227,8 +228,8 @@ static void listed(struct bank_request *r)
     note(k, r);
     if (is_cut) {
         tell_once(k, 0,
-                  "the bank's receipt_dir has more files than one poll reads, and an unread one could "
-                  "contradict the rest. No file is confirmed until old ones are removed");
+                  "the bank's receipt_dir has more files than one poll reads, and an unread acknowledgment "
+                  "could contradict the rest. No file is confirmed until old ones are removed");
         go_on(k, c);
     } else if (count == 1 || (count > 1 && FAULT_BUG("ack-of-any"))) {
         send(c, BANK_READ, c->found, read_answered);
@@ -236,8 +237,8 @@ static void listed(struct bank_request *r)
         if (count > 1) {
             char text[REASON_SIZE_MAX];
             (void)snprintf(text, sizeof text,
-                           "%zu files from the bank could be its acknowledgment, including %.100s, so it is "
-                           "not confirmed. Read them",
+                           "%zu files from the bank could be this file's acknowledgment, including %.100s, "
+                           "so the file is not confirmed. Read them",
                            count, c->found);
             tell_once(k, c->file, text);
         }

@@ -310,7 +310,8 @@ static void claim_applied(struct upload *u, const struct command_result *result)
         upload_retry(u, UPLOAD_START, sg_err_text(err));
     } else if (version != 0 && version != u->settings->s.version) {
         /* Not at once: as long as the leader can't read the new ones, it comes here again. */
-        upload_retry(u, UPLOAD_START, "the settings changed while the upload was starting");
+        upload_retry(u, UPLOAD_START,
+                     "the settings changed while the upload was starting, so it starts again");
     } else {
         upload_place(u, version);
         upload_move(u, u->promise == BANK_CLASS_DIRECT ? UPLOAD_LOOK_FINAL : UPLOAD_WITNESS);

@@ -77,7 +77,8 @@ static enum sg_err take_flock(const char *dir, const char *name, int *fd, char *
     enum sg_err err = SG_IO;
     if (errno == EWOULDBLOCK) {
         err = SG_BUSY;
-        (void)snprintf(why, why_size, "%s: another process has the store open", path);
+        (void)snprintf(why, why_size, "%s: another process has the store open. Stop that process first",
+                       path);
     } else {
         explain(why, why_size, path, errno);
     }

@@ -91,7 +91,9 @@ static const char *fault_of(const struct dishonor *d, const struct originator_se
     if (d->item->amount.n == 0) {
         return "cannot dishonor a zero-dollar return";
     }
-    return d->item->reason.n == 3 ? NULL : "the return has no reason code";
+    return d->item->reason.n == 3 ? NULL
+                                  : "the return has no reason code, so Shardgate cannot dishonor it. Ask "
+                                    "your bank to dishonor it";
 }
 
 /* What both have in common. records: header, entry and addenda, of which the entry stands there as it came. It goes to the bank `to`. */
@@ -198,13 +200,15 @@ static const char *contest_fault(const struct contest *c)
         return "the dishonored return is addressed to a different bank, and only that bank can contest it";
     }
     if (c->item->amount.n == 0) {
-        return "cannot dishonor a zero-dollar return";
+        return "cannot contest a zero-dollar dishonored return";
     }
     if (!can_be_repeated(c)) {
-        return "its SEC code, company, description or trace number violates the Nacha rules. Ask your bank "
-               "to contest it";
+        return "the dishonored return's SEC code, company, description or trace number violates the Nacha "
+               "rules. Ask your bank to contest it";
     }
-    return c->settings->shard.originators_count > 0 ? NULL : "this routing number has no originator";
+    return c->settings->shard.originators_count > 0
+               ? NULL
+               : "this routing number has no originator. Add one to the shard's configuration first";
 }
 
 /* Company, class and description stay the dishonor's. The builder adds dates, our bank and the batch's number. */

@@ -79,9 +79,9 @@ enum sg_err passed_check(const struct settings *s, const struct transfer *t, cha
 {
     const size_t entry = ACH_RECORD_SIZE;
     if (s->shard.balanced && !ach_has_offset_batch(s, t->sec)) {
-        return text_fail(
-            why, why_size,
-            "sec: a pass-through batch cannot be balanced, and this routing number sends balanced files");
+        return text_fail(why, why_size,
+                         "sec: a pass-through batch cannot be balanced, and this routing number sends "
+                         "balanced files. Send the batch to the bank separately");
     }
     if (t->cipher.n > 0) {
         return SG_OK;
@@ -100,5 +100,6 @@ enum sg_err passed_check(const struct settings *s, const struct transfer *t, cha
     }
     return is_right ? SG_OK
                     : text_fail(why, why_size,
-                                "sec: the pass-through records are invalid or do not match the payment");
+                                "sec: the pass-through records are invalid or do not match the payment. "
+                                "Submit the batch again in a NACHA file");
 }

@@ -104,9 +104,10 @@ static const struct originator_settings *originator_of(struct ach_intake *in, co
             "the company name or discretionary data does not match originator %s, which has this company ID",
             span_cstr(f.best->name, name, sizeof name));
     } else {
-        check_tell(intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_ID),
-                   "routing number %s has no originator with company ID %s. Add one with 'shardgate apply'",
-                   aba_text(s->shard.routing_number, aba), span_cstr(b->company_id, id, sizeof id));
+        check_tell(
+            intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_ID),
+            "routing number %s has no originator with company ID %s. Add one with 'shardgate apply -f FILE'",
+            aba_text(s->shard.routing_number, aba), span_cstr(b->company_id, id, sizeof id));
     }
     return NULL;
 }

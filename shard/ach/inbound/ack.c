@@ -279,7 +279,7 @@ static void judge(const struct ack_form *form, const struct span all[FIELDS], st
     if (out->name.n == 0 && !has_header) {
         out->fault = "the acknowledgment does not identify a file";
     } else if (out->is_of_batch && all[BATCH].n == 0) {
-        out->fault = "the acknowledgment does not identify a batch";
+        out->fault = "the acknowledgment does not identify a batch. Check the shard's ack_forms setting";
     } else if (all[ANSWER].n == 0) {
         out->fault = "the acknowledgment has no file status";
     } else if (out->answer == FILE_ANSWER_NONE) {

@@ -337,7 +337,7 @@ static enum sg_err stream_check(const struct shard_settings *s, size_t i, char *
         return text_fail(
             why, why_size,
             is_last
-                ? "the last stream takes all remaining payments. Remove its match"
+                ? "the last stream takes all remaining payments. Remove its match key"
                 : "only the last stream can omit match, because a stream without match takes all payments");
     }
     if (stream->stays && stream->endpoint.n > 0) {
@@ -380,7 +380,9 @@ static enum sg_err streams_check(const struct settings *settings, char *why, siz
         ways[i] = *settings;
         enum sg_err err = stream_check(s, i, text, sizeof text);
         if (err == SG_OK && !stream_take(&ways[i], s->streams[i].name)) {
-            err = text_fail(text, sizeof text, "the stream cannot be found");
+            err = text_fail(
+                text, sizeof text,
+                "the stream cannot be found in the shard's own settings. This is a bug; please report it");
         }
         err = err == SG_OK ? header_check(&ways[i], text, sizeof text) : err;
         err = err == SG_OK ? level_check(&ways[i], text, sizeof text) : err;
@@ -414,12 +416,14 @@ static enum sg_err inbound_check(const struct settings *settings, char *why, siz
         }
         if (span_eq(d->dir, d->move_to)) {
             return text_fail(why, why_size,
-                             "inbound: after: files must be moved to a directory other than dir");
+                             "inbound: after: files must be moved to a directory other than dir, the one "
+                             "that they are fetched from");
         }
         for (size_t k = 0; k < i; k++) {
             if (span_eq(d->dir, s->inbound[k].dir) && span_eq(d->match, s->inbound[k].match)) {
                 return text_fail(why, why_size,
-                                 "inbound: two entries have the same dir and match. Remove one");
+                                 "inbound: two entries have the same dir and match. Remove one of them from "
+                                 "the inbound list");
             }
         }
     }

@@ -197,7 +197,7 @@ static enum sg_err file_control(struct verifier *v)
     t->trace_first = verify_number(v->first_trace, ED_TRACE_SIZE);
     t->trace_last = verify_number(v->offset != NULL ? v->offset : v->trace, ED_TRACE_SIZE);
     if (v->first_offset != NULL && memcmp(v->first_offset, v->trace, ED_TRACE_SIZE) <= 0) {
-        return verify_fail(v, "the trace numbers of offset entries do not follow all others");
+        return verify_fail(v, "the trace numbers of offset entries do not follow all others in the file");
     }
     if (NUMBER(record, FC_BATCHES) != t->batches) {
         return verify_fail(v, "the batch count of the file is wrong");
@@ -232,7 +232,7 @@ static enum sg_err filler(struct verifier *v)
         const uint8_t *record = v->file.p + v->line * v->stride;
         for (size_t i = 0; i < ACH_RECORD_SIZE; i++) {
             if (record[i] != '9') {
-                return verify_fail(v, "only filler records can follow this record");
+                return verify_fail(v, "only filler records can follow this record, the file control");
             }
         }
     }

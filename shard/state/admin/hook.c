@@ -25,7 +25,7 @@ enum sg_err state_hooks(struct rows *r, struct arena *a, struct hook_row **out, 
     rows_cursor(r, &c, key_span(&table));
     while ((err = kv_next(&c)) == SG_OK) {
         if (*count == HOOKS_MAX || hook_row_decode(arena_dup(a, c.value), a, &(*out)[*count]) != SG_OK) {
-            err = kv_corrupt(r->kv, KV_STATE, c.key, "invalid webhook row");
+            err = kv_corrupt(r->kv, KV_STATE, c.key, "a stored webhook record is damaged");
             break;
         }
         ++*count;
@@ -219,5 +219,5 @@ enum sg_err apply_hook(struct apply *a)
     case HOOK_STEPS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has a step");
+    check_failed(__FILE__, __LINE__, "a decoded command has an unknown step");
 }

@@ -30,7 +30,7 @@ enum sg_err state_proposals(struct rows *r, struct arena *a, struct proposal_row
     while ((err = kv_next(&c)) == SG_OK) {
         if (*count > PROPOSALS_OPEN_MAX + PROPOSALS_OVER_MAX ||
             proposal_row_decode(arena_dup(a, c.value), a, &(*out)[*count]) != SG_OK) {
-            err = kv_corrupt(r->kv, KV_STATE, c.key, "invalid proposal row");
+            err = kv_corrupt(r->kv, KV_STATE, c.key, "a stored proposal record is damaged");
             break;
         }
         ++*count;
@@ -123,7 +123,7 @@ enum sg_err apply_propose(struct apply *a)
         if (rows[i].state == PROPOSAL_OPEN && c->time_ms < rows[i].expires_ms && span_eq(rows[i].by, c->by) &&
             span_eq(rows[i].act, c->propose.act)) {
             a->result.file = rows[i].number; /* A lost answer, asked for again. */
-            return apply_same(a, "this is already proposed");
+            return apply_same(a, "this is already proposed, so no second proposal was made");
         }
     }
     if (err == SG_OK && open >= PROPOSALS_OPEN_MAX) {
@@ -231,7 +231,8 @@ enum sg_err apply_approved(struct apply *a, enum sg_err (*kind)(struct apply *a)
     bool is_same = span_eq(span_bytes(&act), row.act);
     bytes_release(&act);
     if (!is_same) {
-        return apply_refuse(a, SG_REFUSED, "this command does not match the proposal");
+        return apply_refuse(a, SG_REFUSED,
+                            "this command does not match the proposal, so it was not carried out");
     }
     err = kind(a);
     /* What is refused today may be done tomorrow: the proposal waits on. */

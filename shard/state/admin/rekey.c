@@ -40,7 +40,7 @@ static enum sg_err judge_left_out(struct apply *a, const char **why)
             is_there = err == SG_OK;
             err = err == SG_NOTFOUND ? SG_OK : err;
         }
-        *why = is_there ? "a payment is missing from the batch" : *why;
+        *why = is_there ? "a payment is missing from the group of payments to re-encrypt" : *why;
     }
     return err;
 }
@@ -51,7 +51,7 @@ static const char *judge(const struct apply *a)
     uint64_t done = c->rekey.key > a->counters.key ? 0 : a->counters.rekeyed;
     uint64_t last = c->rekey.key > a->counters.key ? a->counters.next_seq - 1 : a->counters.rekey_last;
     if (c->rekey.key < a->counters.key) {
-        return "a newer key is in use";
+        return "a newer encryption key is in use";
     }
     if (c->rekey.after != done || c->rekey.ciphers_count > last - done) {
         return "these are not the next payments to re-encrypt";
@@ -62,7 +62,7 @@ static const char *judge(const struct apply *a)
             continue;
         }
         if (keyring_number(s) != c->rekey.key || s.n > CIPHER_OVERHEAD_BYTES + TRANSFER_CIPHER_SIZE_MAX) {
-            return "the ciphertext names another key or is too long";
+            return "the re-encrypted data names another key or is too long";
         }
     }
     return NULL;
@@ -94,7 +94,8 @@ static enum sg_err put_cipher(struct apply *a, size_t place, struct arena *scrat
     struct state_key id = key_text(TABLE_FOLDS, t.id);
     err = store_must(a->rows, &id, store_get_fold(a->rows, t.id, &fold));
     if (err == SG_OK && fold.seq != seq) {
-        err = store_corrupt(a->rows, &id, "the ID belongs to another payment");
+        err = store_corrupt(a->rows, &id,
+                            "the stored index of payment IDs is damaged: the ID belongs to another payment");
     }
     if (err != SG_OK) {
         return err;

@@ -221,7 +221,10 @@ static enum sg_err remove_transfer(struct expiry *x, uint64_t seq, struct arena 
     struct state_key id = key_text(TABLE_FOLDS, t.id);
     err = store_must(a->rows, &id, store_get_fold(a->rows, t.id, &fold));
     if (err != SG_OK || fold.seq != seq || transfer_waits(row.state)) {
-        return err != SG_OK ? err : store_corrupt(a->rows, &id, "the ID is not that of a finished payment");
+        return err != SG_OK ? err
+                            : store_corrupt(a->rows, &id,
+                                            "the stored index of payment IDs is damaged: the ID is not that "
+                                            "of a finished payment");
     }
     counters_remove(&a->counters, row.state, t.side, t.amount);
     if (row.returned != 0) {
@@ -393,7 +396,9 @@ static enum sg_err note_export(struct apply *a)
 
     if (now->file >= c->next_file || now->event >= c->next_event || now->inbound > c->inbound_count ||
         now->item > c->items_count) {
-        return apply_refuse(a, SG_INVALID, "the archive claims records that do not exist yet");
+        return apply_refuse(a, SG_INVALID,
+                            "the archive claims records that do not exist yet, so it was not recorded. Check "
+                            "that it is an archive of this shard");
     }
     if (now->file <= known->file && now->event <= known->event && now->inbound <= known->inbound &&
         now->item <= known->item) {

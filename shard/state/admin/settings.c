@@ -58,7 +58,7 @@ static enum sg_err note_waiting(struct apply *a, const struct settings *next)
 
 enum sg_err apply_settings(struct apply *a)
 {
-    char why[WHY_SIZE] = "they cannot be decoded";
+    char why[WHY_SIZE] = "the settings cannot be decoded";
     struct settings s;
     uint64_t current = a->counters.settings_version;
     if (a->command->settings.encoded.n > SETTINGS_SIZE_MAX_BYTES) {

@@ -112,24 +112,24 @@ static const char *judge(const struct apply *a, const struct encrypted_row *row,
 {
     const struct command *c = a->command;
     if (digest_is_none(keys)) {
-        return "its endpoint does not use encryption";
+        return "the file's endpoint does not use encryption";
     }
     if (row->file != 0 && is_whole(row) && is_for(row, keys) && !FAULT_BUG("encrypted-anew")) {
-        return "it is already encrypted, and every attempt sends the same bytes";
+        return "the file is already encrypted, and every attempt sends the same bytes";
     }
     if (c->file.size_bytes == 0 || c->file.size_bytes > ENCRYPTED_SIZE_MAX_BYTES || c->file.data.n == 0 ||
         c->file.from > c->file.size_bytes || c->file.data.n > c->file.size_bytes - c->file.from) {
-        return "the piece lies outside the file";
+        return "a piece of the encrypted data lies outside the file";
     }
     if (c->file.from == 0) {
         return c->file.settings_version == a->counters.settings_version
                    ? NULL
-                   : "the settings changed while it was being encrypted";
+                   : "the settings changed while the file was being encrypted";
     }
     bool is_next = row->file != 0 && c->file.attempt == row->index && c->file.from == row->stored_bytes &&
                    c->file.size_bytes == row->size_bytes && is_for(row, keys) &&
                    memcmp(&c->file.sha256, &row->sha256, sizeof row->sha256) == 0;
-    return is_next ? NULL : "the piece is out of order";
+    return is_next ? NULL : "a piece of the encrypted data arrived out of order";
 }
 
 /* The last piece is there only with the right bytes before it. */
@@ -141,7 +141,7 @@ static const char *judge_last(const struct apply *a, const struct encrypted_row 
     struct sha256 sha256 = sha256_end(&hashed);
     return memcmp(&sha256, &c->file.sha256, sizeof sha256) == 0
                ? NULL
-               : "the stored pieces do not match its SHA-256";
+               : "the stored pieces do not match the encrypted file's SHA-256";
 }
 
 /* What was made before, and is not whole or for other keys, counts no more. A T that was written of it can be
@@ -223,7 +223,7 @@ enum sg_err encrypted_claim(struct apply *a, struct file_row *f, const char **wh
     }
     err = get(a->rows, f->seal.file, &row);
     if (err == SG_NOTFOUND || (err == SG_OK && !(is_whole(&row) && is_for(&row, &keys)))) {
-        *why = "it is not encrypted with the endpoint's keys yet";
+        *why = "the file is not encrypted with the endpoint's keys yet";
         return SG_OK;
     }
     f->encrypted = row.index;

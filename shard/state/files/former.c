@@ -6,7 +6,8 @@ static enum sg_err former_of(struct rows *r, const struct kv_cursor *c, struct f
 {
     return former_row_decode(c->value, out) == SG_OK
                ? SG_OK
-               : kv_corrupt(r->kv, KV_STATE, rows_key(c), "invalid row of a payment in a rejected file");
+               : kv_corrupt(r->kv, KV_STATE, rows_key(c),
+                            "the stored record of a payment in a rejected file is damaged");
 }
 
 static void take_former(struct transfer_row *row, const struct former_row *f)
@@ -30,7 +31,7 @@ enum sg_err requeue_row_in(struct rows *r, uint64_t file, struct transfer_row *r
     }
     enum sg_err err = row->requeued_index == 0 ? SG_NOTFOUND : rows_get(r, key_span(&key), &value);
     if (err == SG_OK) {
-        err = store_decoded(r, &key, "invalid row of a payment in a rejected file",
+        err = store_decoded(r, &key, "the stored record of a payment in a rejected file is damaged",
                             former_row_decode(value, &former));
     }
     if (err == SG_OK) {
@@ -116,7 +117,7 @@ static enum sg_err link_count(struct apply *a, uint64_t file, uint64_t other)
     uint8_t count[8];
     enum sg_err err = rows_get(a->rows, key_span(&key), &value);
     if (err == SG_OK && value.n != 8) {
-        return store_corrupt(a->rows, &key, "invalid count of requeued payments");
+        return store_corrupt(a->rows, &key, "the stored count of requeued payments is damaged");
     }
     be64_put(count, err == SG_OK ? be64_get(value.p) + 1 : 1);
     return err == SG_OK || err == SG_NOTFOUND
@@ -155,7 +156,7 @@ enum sg_err state_links(struct rows *r, uint64_t file, struct arena *a, struct f
     while (*count < LINKS_MAX && (err = kv_next(&c)) == SG_OK) {
         struct span at = rows_key(&c);
         if (at.n != 17 || c.value.n != 8) {
-            err = kv_corrupt(r->kv, KV_STATE, at, "invalid count of requeued payments");
+            err = kv_corrupt(r->kv, KV_STATE, at, "the stored count of requeued payments is damaged");
             break;
         }
         (*out)[(*count)++] = (struct file_link){be64_get(at.p + 9), be64_get(c.value.p)};

@@ -34,7 +34,11 @@ static enum sg_err check_fold(struct rows *r, const struct transfer *t, uint64_t
     if (err != SG_OK) {
         return err;
     }
-    return fold.seq == seq ? SG_OK : store_corrupt(r, &key, "the ID belongs to another payment");
+    return fold.seq == seq
+               ? SG_OK
+               : store_corrupt(
+                     r, &key,
+                     "the stored index of payment IDs is damaged: the ID belongs to another payment");
 }
 
 struct processing member_processing(const struct window_row *w, const struct command_seal *seal,
@@ -209,7 +213,8 @@ static enum sg_err next_judged(struct store_walk *walk, const struct window_row 
         return err;
     }
     if (row.state != TRANSFER_PENDING) {
-        return store_corrupt(walk->rows, &key, "in the pending index, but not pending");
+        return store_corrupt(walk->rows, &key,
+                             "the stored index lists a payment as pending, but the payment is not pending");
     }
     return judge(walk->rows, w, settings, p, &row, a, out, fit, why);
 }

@@ -16,26 +16,26 @@ static const char *judge_pushing(const struct apply *a, const struct file_row *f
                                  const struct attempt_row *attempt)
 {
     if (!push_is_once(attempt)) {
-        return "an endpoint of class full does not need this step";
+        return "an endpoint of class full does not need this step, because it delivers by an atomic rename";
     }
     if (attempt->pushed) {
-        return "this attempt already sent the file, and may only check for it now";
+        return "this attempt already sent the file, and may only check whether the bank has it";
     }
     if (f->cancel_wanted) {
         return "the file is being withdrawn";
     }
     if (file_is_fenced(f)) {
-        return "the file is fenced";
+        return "the file's upload is blocked, because it was stopped or taken for delivery by hand";
     }
     if (attempt->promise == BANK_CLASS_HOLD) {
         return f->state == FILE_STAGED && attempt->attempt == f->staged_attempt
                    ? NULL
-                   : "this is not the staged attempt";
+                   : "this upload attempt has no staged copy to deliver";
     }
     /* As with STAGED: a claim of an older term must never become the token. */
     return f->state == FILE_CLAIMED && attempt->attempt == f->attempt && f->claim_term == a->term
                ? NULL
-               : "this is not the newest attempt of this term";
+               : "this is not the current leader's newest upload attempt for the file";
 }
 
 /* From here on one push of this attempt may reach the bank, at any time, and none but that one.
@@ -46,7 +46,8 @@ enum sg_err apply_pushing(struct apply *a, struct file_row *f)
     uint64_t number = a->command->file.attempt;
     enum sg_err err = attempt_get(a->rows, f->seal.file, number, &attempt);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_CONFLICT, "cannot start the delivery: there is no such attempt");
+        return apply_refuse(a, SG_CONFLICT,
+                            "cannot start the delivery: there is no such attempt to upload this file");
     }
     if (err != SG_OK) {
         return err;
@@ -99,7 +100,8 @@ enum sg_err cancel_staged(struct apply *a, struct file_row *f)
     if (f->pushing_ms != 0) {
         return apply_refuse(a, SG_CONFLICT,
                             "too late: file " SPAN_FMT
-                            " is being delivered to the bank. If it ends up on hold, resolve it then",
+                            " is being delivered to the bank, and was not canceled. If its outcome turns out "
+                            "unknown, use 'shardgate files resolve'",
                             SPAN_ARG(f->seal.name));
     }
     return file_want_cancel(a, f, a->command->file.reason);
@@ -113,7 +115,7 @@ static const char *judge_resend(const struct file_row *f)
     const char *told =
         f->is_told ? "the bank has reported payments in it, so it has them and could pay them twice" : NULL;
     if (f->stays) {
-        return "its stream has upload: never";
+        return "the file's stream has upload: never, so its files are not sent to the bank";
     }
     if (f->requeued.count > 0 && !FAULT_BUG("resent-after-requeue")) {
         return "some of its payments were requeued into another file, and would be paid twice";
@@ -125,13 +127,13 @@ static const char *judge_resend(const struct file_row *f)
     case FILE_SEALED:
     case FILE_CLAIMED:
     case FILE_STAGED:
-        return "its upload is still in progress. Wait until it is uploaded or on hold";
+        return "the file's upload is still in progress. Wait until it is uploaded or on hold";
     case FILE_ABANDONED:
-        return "its payments were canceled. Submit those that must still be paid with new IDs";
+        return "the file's payments were canceled. Submit those that must still be paid with new IDs";
     case FILE_HOLD:
         return f->attempts_count > 0 ? told
-                                     : "it was never sent because its window is on hold. Send it with "
-                                       "'shardgate windows release'";
+                                     : "the file was never sent because its window is on hold. Send it with "
+                                       "'shardgate windows release ABA'";
     case FILE_UPLOADED:
         /* That its totals file is there, too, is our own knowledge and not the bank's word. */
         return f->confirmed_ms != 0 && !f->confirmed_by_totals
@@ -140,7 +142,7 @@ static const char *judge_resend(const struct file_row *f)
     case FILE_STATES:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has a state");
+    check_failed(__FILE__, __LINE__, "a decoded row has an unknown state");
 }
 
 static enum sg_err ask_resend(struct apply *a, const struct file_row *f, const char **why)

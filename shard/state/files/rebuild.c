@@ -97,7 +97,7 @@ static enum sg_err load_entries(struct rows *r, struct arena *a, struct file_reb
         if (t.cipher.n > 0) {
             err = SG_NOKEY; /* Nobody gave a keyring. */
         } else if (!is_as_sealed(b, &source.row, &t, i, &effective)) {
-            err = differs(why, why_size, "a payment has changed since it was sealed");
+            err = differs(why, why_size, "a payment has changed since the file was sealed");
         } else {
             const struct ach_entry whole = {.transfer = &t,
                                             .seq = source.row.seq,
@@ -151,7 +151,7 @@ static enum sg_err build(struct rows *r, struct file_rebuild *b, struct bytes *o
     struct file_source source;
     ach_order(&b->settings, b->entries, b->count);
     if (!is_in_order(b)) {
-        return differs(why, why_size, "its payments are out of order");
+        return differs(why, why_size, "the file's payments are out of order");
     }
     header.creation_minute ^= FAULT_BUG("builds-otherwise") ? 1 : 0;
     file_source_init(&source, r);
@@ -162,7 +162,7 @@ static enum sg_err build(struct rows *r, struct file_rebuild *b, struct bytes *o
         return err;
     }
     if (err != SG_OK) {
-        return differs(why, why_size, "it cannot be rebuilt from its payments");
+        return differs(why, why_size, "the file cannot be rebuilt from its payments");
     }
     if (!totals_match(seal, &totals)) {
         return differs(why, why_size, "the rebuilt totals differ from the sealed ones");
@@ -216,7 +216,7 @@ enum sg_err state_file_rebuild(struct rows *r, uint64_t file, struct bytes *out,
         bytes_clear(out);
     }
     if (err == SG_NOKEY) {
-        (void)snprintf(why, why_size, "its payments are encrypted with a key that is not available");
+        (void)snprintf(why, why_size, "the file's payments are encrypted with a key that is not available");
     }
     arena_release(&arena);
     return err;

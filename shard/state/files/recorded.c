@@ -25,14 +25,16 @@ static const char *total_refusal(const struct apply *a, const struct file_row *f
     int64_t given = a->command->answer.total.n;
     int64_t total = f->seal.totals.debit.n + f->seal.totals.credit.n;
     if (given != 0) {
-        return given == total ? NULL
-                              : "--amount is not the sum of its debits and credits. Check the file number";
+        return given == total
+                   ? NULL
+                   : "--amount is not the sum of the file's debits and credits. Check the file number";
     }
     bool is_late =
         facts->is_past_rejection && f->answer != FILE_ANSWER_REJECTED && f->answer != FILE_ANSWER_PENDED;
-    return is_rejection(a) && is_late && total > 0 ? "it settled more than two banking days ago. Give the "
-                                                     "sum of its debits and credits with --amount"
-                                                   : NULL;
+    return is_rejection(a) && is_late && total > 0
+               ? "the file settled more than two banking days ago. To confirm that you mean this file, give "
+                 "the sum of its debits and credits with --amount"
+               : NULL;
 }
 
 static enum sg_err judge_entries(struct apply *a, const struct fact_reader *r, const struct file_row *f,

@@ -20,19 +20,20 @@
 /* The rules before LEVEL_STATUS. By the bank's own word, or by what a person says that it has written. Who is wrong here pays twice. */
 static const char *judge_answer(const struct file_row *f, bool is_named, bool is_said)
 {
-    const char *told = !is_named && f->is_told
-                           ? "the bank has reported payments in it. Name the rejected ones with --entries"
-                           : NULL;
+    const char *told =
+        !is_named && f->is_told
+            ? "the bank has reported payments in this file. Name the rejected ones with --entries"
+            : NULL;
     switch (f->answer) {
     case FILE_ANSWER_ACKNOWLEDGED:
         return "the bank has accepted it, and would pay twice";
     case FILE_ANSWER_PENDED:
-        return "the bank has it and has not decided yet";
+        return "the bank has the file and has not decided yet. Wait for its answer";
     case FILE_ANSWER_PARTLY:
         return is_named ? NULL
-                        : "the bank has accepted part of it. Name the rejected payments with --entries";
+                        : "the bank has accepted part of the file. Name the rejected payments with --entries";
     case FILE_ANSWER_REJECTED:
-        return f->resent.n > 0 && !is_said ? "it was sent more than once. Ask the bank which upload it "
+        return f->resent.n > 0 && !is_said ? "the file was sent more than once. Ask the bank which upload it "
                                              "rejected, and record the answer with --reason"
                                            : told;
     case FILE_ANSWER_NONE:
@@ -42,33 +43,33 @@ static const char *judge_answer(const struct file_row *f, bool is_named, bool is
     case FILE_ANSWERS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has an answer");
+    check_failed(__FILE__, __LINE__, "a decoded row has an unknown answer");
 }
 
 static const char *judge_file(const struct file_row *f, bool is_named, bool is_said)
 {
     if (f->totals_of != 0) {
-        return "it is the totals file of another file, and has no payments";
+        return "this is the totals file of another file, and has no payments";
     }
     if (f->stays) {
-        return "its stream has upload: never, so no bank has seen it";
+        return "the file's stream has upload: never, so no bank has seen it";
     }
     switch (f->state) {
     case FILE_SEALED:
     case FILE_CLAIMED:
     case FILE_STAGED:
-        return "its upload is still in progress. To stop it, use 'shardgate files cancel'";
+        return "the file's upload is still in progress. To stop it, use 'shardgate files cancel FILE'";
     case FILE_HOLD:
-        return "it is on hold. If the bank received it, first record that with 'shardgate files resolve --as "
-               "uploaded'";
+        return "the file is on hold. If the bank received it, first record that with 'shardgate files "
+               "resolve FILE --as uploaded --reason TEXT'";
     case FILE_ABANDONED:
-        return "its payments were canceled. Submit those that must still be paid with new IDs";
+        return "the file's payments were canceled. Submit those that must still be paid with new IDs";
     case FILE_UPLOADED:
         return FAULT_BUG("requeue-unasked") ? NULL : judge_answer(f, is_named, is_said);
     case FILE_STATES:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has a state");
+    check_failed(__FILE__, __LINE__, "a decoded row has an unknown state");
 }
 
 /* What of it can be at the bank all the same. */
@@ -121,8 +122,9 @@ static enum sg_err judge_whole(struct apply *a, const struct requeuer *q, const 
     bool is_split = f->state == FILE_UPLOADED && f->answer != FILE_ANSWER_ACKNOWLEDGED &&
                     (f->answer == FILE_ANSWER_PARTLY || facts.file.is_forwarded);
     *why = err != SG_OK ? NULL
-           : is_split   ? "the bank has accepted some of its payments. Name the rejected ones with --entries"
-                        : requeue_refusal(q, &facts, a->arena);
+           : is_split
+               ? "the bank has accepted some of the file's payments. Name the rejected ones with --entries"
+               : requeue_refusal(q, &facts, a->arena);
     return err;
 }
 
@@ -144,7 +146,8 @@ static enum sg_err judge_named(struct apply *a, const struct requeuer *q, const 
         }
         if (err == SG_NOTFOUND || refusal != NULL) {
             *why = arena_printf(a->arena,
-                                err == SG_OK ? "the bank has reported payment %" PRIu64 ", so it has it"
+                                err == SG_OK ? "the bank has reported payment %" PRIu64
+                                               ", so it has it and would pay it twice"
                                              : "payment %" PRIu64 " is not in this file",
                                 members[i]);
             return SG_OK;
@@ -165,9 +168,8 @@ static enum sg_err judge_all(struct apply *a, struct requeuer *q, const struct f
     size_t left = 0;
     if (f->state == FILE_UPLOADED && f->answer != FILE_ANSWER_REJECTED &&
         f->rejected.count + f->requeued.count > 0) {
-        *why = "the bank has rejected only some of its payments. Name those with --entries. If it has "
-               "rejected the "
-               "whole file, record that with 'shardgate files answer'";
+        *why = "the bank has rejected only some of the file's payments. Name those with --entries. If it has "
+               "rejected the whole file, run 'shardgate files answer FILE --as rejected --reason TEXT'";
         return SG_OK;
     }
     enum sg_err err = judge_whole(a, q, f, why);
@@ -249,9 +251,9 @@ static enum sg_err put_back_all(struct apply *a, const struct requeuer *q, struc
     arena_release(&scratch);
     a->has_effect = true;
     if (is_held_for_restore(a, f)) {
-        a->result.reason =
-            span_str("they are held, because the lost cluster may have requeued them before the restore. "
-                     "Ask the bank, then run 'shardgate transfers release --all --restored'");
+        a->result.reason = span_str(
+            "the payments are on hold, because the lost cluster may have requeued them before the restore. "
+            "Ask the bank, then run 'shardgate transfers release ABA --all --restored --reason TEXT'");
     }
     return err == SG_OK ? rates_left_end(a, &rates, f->seal.file) : err;
 }
@@ -303,7 +305,7 @@ static enum sg_err begun_get(struct rows *r, uint64_t file, struct arena *a, str
         return err;
     }
     if (value.n < 9 || value.n - 9 < value.p[8]) {
-        return store_corrupt(r, &key, "invalid position in a file that is being requeued");
+        return store_corrupt(r, &key, "the stored progress of a file that is being requeued is damaged");
     }
     value = arena_dup(a, value);
     *out = (struct begun){.place = be64_get(value.p),
@@ -395,7 +397,7 @@ static enum sg_err step(struct apply *a, struct file_row *f)
     struct begun b = {0};
     enum sg_err err = begun_get(a->rows, f->seal.file, a->arena, &b);
     if (err == SG_NOTFOUND || (err == SG_OK && b.place != a->command->requeue.from)) {
-        return apply_refuse(a, SG_CONFLICT, "this requeue step is out of order");
+        return apply_refuse(a, SG_CONFLICT, "this requeue step is out of order, and was ignored");
     }
     struct requeuer q;
     const char *why = NULL;
@@ -440,7 +442,7 @@ enum sg_err apply_requeue(struct apply *a)
     struct span by = apply_text(a, c->by, CALLER_SIZE - 1);
     err = requeue_is_open(a->rows, c->requeue.file, &is_open);
     if (err != SG_OK || is_open || file_is_requeued(&f)) {
-        return err == SG_OK ? apply_same(a, "its payments are already requeued") : err;
+        return err == SG_OK ? apply_same(a, "the file's payments are already requeued") : err;
     }
     /* Where the bank has rejected the file or a part of it, naming entries says which ones. */
     bool is_answered =

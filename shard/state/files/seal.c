@@ -725,7 +725,7 @@ enum sg_err apply_seal_step(struct apply *a)
     uint32_t from = !is_there ? 0 : names ? d.members_count : d.judged_count + d.marked_count;
     if (err == SG_NOTFOUND ||
         (err == SG_OK && (!is_there || from != c->seal_step.from || (names && (is_named || d.dropped))))) {
-        return apply_refuse(a, SG_CONFLICT, "this sealing step is out of order");
+        return apply_refuse(a, SG_CONFLICT, "this sealing step is out of order, and was ignored");
     }
     if (err != SG_OK || d.dropped) {
         return err == SG_OK ? clear_draft(a, &d) : err;

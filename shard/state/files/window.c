@@ -38,7 +38,7 @@ static enum sg_err judge_new_window(struct apply *a, const struct window_id *id,
     if (err == SG_OK && row.state == WINDOW_MISSED && a->command->kind == COMMAND_CLOSE) {
         return apply_refuse(a, SG_CONFLICT,
                             "window %s missed its cutoff, so its payments go into the next window. To send "
-                            "them now, run 'shardgate windows close' without --window",
+                            "them now, run 'shardgate windows close ABA' without --window",
                             apply_window_text(a, id));
     }
     if (err == SG_OK && !FAULT_BUG("window-closed-again")) {
@@ -124,7 +124,7 @@ static const char *missed_field(enum missed_outcome outcome)
     case MISSED_HELD:
         return "held";
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has an outcome");
+    check_failed(__FILE__, __LINE__, "a decoded command has an unknown outcome");
 }
 
 /* A row only when the window will never close: otherwise CLOSE makes it. */
@@ -203,7 +203,9 @@ enum sg_err apply_window_done(struct apply *a)
     struct draft_row draft;
     enum sg_err has_draft = err == SG_OK ? store_get_draft(a->rows, a->arena, &draft) : SG_NOTFOUND;
     if (has_draft == SG_OK) {
-        return apply_refuse(a, SG_CONFLICT, "a file is being sealed in steps");
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "a file is being sealed in steps, so this command must wait until the file is complete");
     }
     err = has_draft == SG_NOTFOUND ? err : has_draft;
     if (err == SG_OK) {
@@ -216,8 +218,10 @@ enum sg_err apply_window_done(struct apply *a)
         return err;
     }
     if (any) {
-        return apply_refuse(a, SG_CONFLICT, "window %s has payments that are not in a file yet",
-                            apply_window_text(a, id));
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "window %s has payments that are not in a file yet, so it cannot be marked as sealed",
+            apply_window_text(a, id));
     }
     return finish_window(a, &row);
 }

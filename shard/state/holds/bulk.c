@@ -26,7 +26,7 @@ static enum sg_err bulk_get(struct rows *r, struct arena *a, struct bulk *out)
     value = arena_dup(a, value);
     if (value.n <= HEAD_SIZE ||
         command_decode(span_of(value.p + HEAD_SIZE, value.n - HEAD_SIZE), a, &out->command) != SG_OK) {
-        return store_corrupt(r, &key, "invalid bulk release row");
+        return store_corrupt(r, &key, "the stored record of a bulk release is damaged");
     }
     out->is_done = value.p[0] != 0;
     out->seen_index = be64_get(value.p + 1);

@@ -257,7 +257,7 @@ enum sg_err hold_refuse_close(struct apply *a, const struct window_id *id, bool 
     return !*refused ? err
                      : apply_refuse(a, SG_CONFLICT,
                                     "window %s is on hold, and this close would send its payments. Close it "
-                                    "with --window %s, or release it first",
+                                    "with --window %s, which keeps its files on hold, or release it first",
                                     other, other);
 }
 
@@ -381,7 +381,7 @@ static enum sg_err judge_file(struct apply *a, uint64_t number, struct file_row 
     if (f->state == FILE_STAGED && !f->cancel_wanted) {
         return apply_refuse(a, SG_CONFLICT,
                             "too late: the file is staged at the bank, and may be delivered at any moment. "
-                            "To try to withdraw it, use 'shardgate files cancel'");
+                            "To try to withdraw it, use 'shardgate files cancel FILE'");
     }
     return apply_refuse(a, SG_CONFLICT, "too late: the file is %s",
                         f->cancel_wanted        ? "being canceled"
@@ -413,13 +413,15 @@ static enum sg_err make_room(struct apply *a, const struct hold_row *h, bool *ha
         rows[same++] = rows[i];
     }
     if (err == SG_OK && same == 0 && h->file != 0 && of_files >= FILE_HOLDS_MAX) {
-        return apply_refuse(
-            a, SG_BUSY,
-            "%d files are already held. Release some, or hold the whole shard with 'shardgate shards hold'",
-            FILE_HOLDS_MAX);
+        return apply_refuse(a, SG_BUSY,
+                            "%d files are already held. Release some, or hold the whole shard with "
+                            "'shardgate shards hold ABA --reason TEXT'",
+                            FILE_HOLDS_MAX);
     }
     if (err == SG_OK && same == 0 && count >= HOLDS_MAX) {
-        return apply_refuse(a, SG_BUSY, "%d holds already exist. Release some first", HOLDS_MAX);
+        return apply_refuse(
+            a, SG_BUSY, "%d holds already exist, which is the limit for paused uploads. Release some first",
+            HOLDS_MAX);
     }
     for (size_t i = 0; err == SG_OK && i < same; i++) {
         err = store_unmark(a->rows, key_number(TABLE_HOLDS, rows[i].index));
@@ -467,9 +469,9 @@ enum sg_err apply_suspend(struct apply *a)
     h.streams = &stream;
     h.streams_count = stream.n > 0 ? 1 : 0;
     if (h.reason.n == 0) {
-        return apply_refuse(
-            a, SG_INVALID,
-            "a hold needs a reason (--reason). The status shows it for as long as the hold lasts");
+        return apply_refuse(a, SG_INVALID,
+                            "a hold needs a reason (--reason), which 'shardgate status' shows for as long as "
+                            "uploads are paused");
     }
     enum sg_err err = judge_names(a, h.window, stream, &good);
     if (err == SG_OK && !good) {

@@ -215,12 +215,13 @@ static enum sg_err refuse_file(struct apply *a, uint64_t number)
         return err;
     }
     if (file_is_held_with_window(&f)) {
-        return apply_refuse(a, SG_NOTFOUND,
-                            "the file is on hold with window %s. Release it with 'shardgate windows release'",
-                            f.seal.window.name);
+        return apply_refuse(
+            a, SG_NOTFOUND,
+            "the file is on hold with window %s. Release it with 'shardgate windows release ABA'",
+            f.seal.window.name);
     }
     return apply_refuse(a, SG_NOTFOUND, "file %" PRIu64 " is not on hold%s", number,
-                        is_held ? " individually. 'shardgate shards show' lists the hold that covers it"
+                        is_held ? " individually. 'shardgate shards show ABA' lists the hold that covers it"
                                 : "");
 }
 
@@ -275,7 +276,7 @@ static enum sg_err release_expired(struct apply *a, struct release *r)
         i++;
     }
     if (i == r->holds_count || a->command->time_ms < r->holds[i].expires_ms) {
-        return apply_refuse(a, SG_CONFLICT, "no such hold has expired");
+        return apply_refuse(a, SG_CONFLICT, "no such hold has expired, so no uploads were resumed");
     }
     const struct hold_row *h = &r->holds[i];
     const struct hold_row *other = other_of(r, h);

@@ -124,7 +124,7 @@ static enum sg_err take(struct rows *r, const struct ack_said *said, struct aren
         const char *why = arena_printf(a, "%s%s" SPAN_FMT, said->fault, more, SPAN_ARG(x.why));
         x.why = short_text(a, span_str(why));
     } else if (x.file == 0) {
-        x.why = span_str("it matches no file of this routing number");
+        x.why = span_str("the bank's answer matches no file of this routing number");
     }
     /* Batches of one file with one answer are told together. */
     for (size_t i = 0; x.is_of_batch && x.answer != FILE_ANSWER_NONE && i < c->returns.answers_count; i++) {
@@ -155,9 +155,10 @@ static enum sg_err take_all(struct rows *r, const struct settings *s, struct spa
             err = take(r, &said, a, c);
             if (c->returns.answers_count > ACK_ANSWERS_MAX) {
                 c->returns.answers_count = 0;
-                c->returns.failed = span_str(
-                    arena_printf(a, "it has answers for more than %d files. Split it into smaller files",
-                                 ACK_ANSWERS_MAX));
+                c->returns.failed = span_str(arena_printf(
+                    a,
+                    "the acknowledgment file has answers for more than %d files. Split it into smaller files",
+                    ACK_ANSWERS_MAX));
                 return err;
             }
         }
@@ -196,8 +197,8 @@ enum sg_err answer_read(struct rows *r, const struct settings *s, const struct i
         return SG_OK;
     }
     if (f->size_bytes > ACK_TEXT_MAX_BYTES) {
-        c->returns.failed = is_said ? span_str("it is too large for an acknowledgment file. Read it, and "
-                                               "split it if its answers should be applied")
+        c->returns.failed = is_said ? span_str("the file is too large for an acknowledgment file. Read it, "
+                                               "and split it if its answers should be applied")
                                     : SPAN_NONE;
         return SG_OK;
     }
@@ -214,7 +215,8 @@ enum sg_err answer_read(struct rows *r, const struct settings *s, const struct i
         c->returns.answers[c->returns.answers_count++] = (struct command_answer){
             .line = 1,
             .subject = span_str("it"),
-            .why = span_str("none of its lines starts an answer as defined in ack_forms")};
+            .why = span_str(
+                "no line of the file matches the first pattern of a format in the ack_forms setting")};
     }
     c->returns.upto.offset = f->size_bytes;
     c->returns.is_last = true;

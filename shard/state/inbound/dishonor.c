@@ -34,7 +34,7 @@ static enum sg_err is_dishonored(struct rows *r, const struct item_row *item, st
     enum sg_err err = is_contest(item) ? rows_get(r, key_span(&key), &value) : SG_NOTFOUND;
     *is_it = false;
     if (err == SG_OK && value.n != 8) {
-        return store_corrupt(r, &key, "invalid number of a contested dishonor");
+        return store_corrupt(r, &key, "the stored number of a contested dishonor is damaged");
     }
     seq = err == SG_OK ? be64_get(value.p) : seq;
     if (err != SG_OK && (err != SG_NOTFOUND || seq == 0)) {
@@ -74,7 +74,7 @@ static const char *time_fault(struct apply *a, const struct settings *s, const s
     uint32_t leaves = a->command->submit.leaves_day;
     if (leaves == 0) {
         return "the leader cannot tell today's date, because it lacks this shard's time zone or its clock is "
-               "wrong";
+               "wrong. Fix that on the leader, and try again";
     }
     if (leaves <= (uint32_t)limit.n) {
         return NULL;
@@ -100,7 +100,7 @@ enum sg_err dishonor_judge(struct apply *a, const struct settings *s, const stru
     err = is_dishonored(a->rows, item, a->arena, &before, &is_done);
     if (t->sec != SEC_DISHONOR || (item->item.kind != ITEM_RETURN && !is_contest(item)) ||
         item->item.amount.n != t->amount.n || item->item.side != t->side) {
-        *why = "dishonors: this entry does not match the return";
+        *why = "dishonors: this entry does not match the return that it dishonors";
     } else if (is_done) {
         *why = arena_printf(a->arena, "it was already %s by the entry accepted at log index %" PRIu64,
                             is_contest(item) ? "contested" : "dishonored", before.index);
@@ -245,7 +245,8 @@ enum sg_err state_dishonor(struct rows *r, uint64_t number, struct span code, st
                 ? "the receiving bank has contested the dishonor, which ends the ACH process. Ask your bank "
                   "to settle it with that bank"
             : err == SG_OK && is_contest(&item)
-                ? "this item is a dishonored return. Answer it with 'shardgate returns contest'"
+                ? "this item is a dishonored return. Answer it with 'shardgate returns contest ABA N --as "
+                  "CODE'"
                 : "this item is not a return. 'shardgate returns list' shows the item numbers of returns");
     }
     err = err == SG_OK && item.fault == ITEM_FAULT_UNKNOWN
@@ -253,11 +254,14 @@ enum sg_err state_dishonor(struct rows *r, uint64_t number, struct span code, st
               : err; /* Its last seven digits may be a payment's. */
     err = err == SG_OK ? payment_of(r, &item.item, a, &payment, &settings) : err;
     if (err == SG_NOTFOUND) {
-        return fail(why, why_size, "its trace number matches no payment. Ask your bank to dishonor it");
+        return fail(why, why_size,
+                    "the return cannot be dishonored here, because its trace number matches no payment. Ask "
+                    "your bank to dishonor it");
     }
     err = err == SG_OK ? state_item_records(r, &item, &records) : err;
     if (err == SG_NOTFOUND) {
-        return fail(why, why_size, "its inbound file is no longer stored. Ask your bank to dishonor it");
+        return fail(why, why_size,
+                    "the return's inbound file is no longer stored. Ask your bank to dishonor it");
     }
     err = err == SG_OK ? find_answer(r, &item, a, out) : err;
     err = err == SG_OK ? check_code(r, &item, &payment, code, a, why, why_size) : err;
@@ -312,14 +316,16 @@ enum sg_err state_contest(struct rows *r, uint64_t number, struct span code, str
     err = err == SG_OK ? state_settings(r, 0, a, &settings) : err;
     err = err == SG_OK ? read_dishonor(r, &item, records) : err;
     if (err == SG_NOTFOUND) {
-        return fail(why, why_size, "its inbound file is no longer stored. Ask your bank to contest it");
+        return fail(why, why_size,
+                    "the dishonor's inbound file is no longer stored. Ask your bank to contest it");
     }
     if (err != SG_OK) {
         return err;
     }
     if (records[0][0] != '5' || memcmp(records[2], "799", 3) != 0) {
         return fail(why, why_size,
-                    "its records are not a plain dishonored return. Ask your bank to contest it");
+                    "the item's records are not in the standard form of a dishonored return. Ask your bank "
+                    "to contest it");
     }
     const struct contest c = {.settings = &settings,
                               .item = &item.item,

@@ -52,7 +52,7 @@ static enum sg_err get_number(struct rows *r, struct state_key key, uint64_t *nu
     struct span value;
     enum sg_err err = rows_get(r, key_span(&key), &value);
     if (err == SG_OK && value.n != 8) {
-        return store_corrupt(r, &key, "invalid number of an inbound file");
+        return store_corrupt(r, &key, "the stored number of an inbound file is damaged");
     }
     *number = err == SG_OK ? be64_get(value.p) : 0;
     return err;
@@ -151,7 +151,7 @@ static enum sg_err go_on(struct apply *a, struct inbound_row *old)
 {
     a->result.file = old->number;
     if (old->changed_ms == a->command->inbound.changed_ms) {
-        return apply_same(a, "it is already stored as inbound file %" PRIu64, old->number);
+        return apply_same(a, "this file is already stored as inbound file %" PRIu64, old->number);
     }
     old->changed_ms = a->command->inbound.changed_ms;
     return put(a, old);
@@ -200,10 +200,11 @@ static enum sg_err begin(struct apply *a)
     }
     bool is_same = err == SG_OK;
     if (!is_same && a->counters.inbound_bytes + c->inbound.size_bytes > INBOUND_KEPT_MAX_BYTES) {
-        return apply_refuse(a, SG_BUSY,
-                            "the inbound files of this routing number use %" PRIu64
-                            " MiB, and no processed file can be removed to make room",
-                            a->counters.inbound_bytes >> 20);
+        return apply_refuse(
+            a, SG_BUSY,
+            "the inbound files of this routing number use %" PRIu64
+            " MiB, and no processed file can be removed to make room, so the new file was not stored",
+            a->counters.inbound_bytes >> 20);
     }
     struct inbound_row f = {.state = INBOUND_FETCHING, .same_as = first};
     err = old.number != 0 ? leave_behind(a, &old) : SG_OK;
@@ -227,13 +228,14 @@ static const char *judge_piece(const struct apply *a, const struct inbound_row *
     uint64_t wanted = left < INBOUND_PIECE_BYTES ? left : INBOUND_PIECE_BYTES;
     if (f->state != INBOUND_FETCHING || c->inbound.from != f->stored_bytes || left == 0 ||
         !is_equal(&f->sha256, &c->inbound.sha256)) {
-        return "it is not the next piece of a file that is being downloaded";
+        return "the data is not the next piece of a file that is being downloaded";
     }
     if (key < a->counters.key) {
-        return "a newer key is in use";
+        return "a newer encryption key is in use";
     }
-    return c->inbound.data.n == wanted + (key == 0 ? 4 : CIPHER_OVERHEAD_BYTES) ? NULL
-                                                                                : "it has the wrong size";
+    return c->inbound.data.n == wanted + (key == 0 ? 4 : CIPHER_OVERHEAD_BYTES)
+               ? NULL
+               : "the piece has the wrong size";
 }
 
 static enum sg_err piece(struct apply *a, struct inbound_row *f)
@@ -241,7 +243,7 @@ static enum sg_err piece(struct apply *a, struct inbound_row *f)
     const struct command *c = a->command;
     const char *why = judge_piece(a, f);
     if (is_equal(&f->sha256, &c->inbound.sha256) && c->inbound.from < f->stored_bytes) {
-        return apply_same(a, "the piece is already stored");
+        return apply_same(a, "the piece is already stored, so the inbound file is unchanged");
     }
     if (why != NULL) {
         return apply_refuse(a, SG_CONFLICT, "cannot store a piece of the inbound file: %s", why);
@@ -266,7 +268,9 @@ static enum sg_err stored(struct apply *a, struct inbound_row *f)
 {
     uint64_t first;
     if (f->state != INBOUND_FETCHING || f->stored_bytes != f->size_bytes) {
-        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " is not a complete download", f->number);
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "inbound file %" PRIu64 " is not a complete download, so it cannot be processed yet", f->number);
     }
     enum sg_err err = get_same(a, &f->sha256, &first);
     if (err == SG_OK) {
@@ -349,7 +353,7 @@ static enum sg_err retry(struct apply *a, struct inbound_row *f)
     is_whole = is_whole && !is_dropped;
     if (!is_whole && (f->dir.n == 0 || f->size_bytes == 0)) {
         return apply_refuse(a, SG_CONFLICT, "the file's content is not stored. %s",
-                            f->dir.n == 0 ? "Load it again with 'shardgate inbound put'"
+                            f->dir.n == 0 ? "Load it again with 'shardgate inbound put ABA FILE'"
                                           : "It is downloaded automatically once the bank has written it");
     }
     f->by = a->command->by;
@@ -400,7 +404,7 @@ enum sg_err apply_inbound(struct apply *a)
     case INBOUND_STEPS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has a step");
+    check_failed(__FILE__, __LINE__, "a decoded command has an unknown step");
 }
 
 /* --- For those who understand them -------------------------------------------------------------------- */
@@ -806,7 +810,9 @@ enum sg_err apply_rekey_inbound(struct apply *a)
                    keyring_number(c->rekey.data) == key &&
                    c->rekey.data.n == piece_size(&f, c->rekey.from) + CIPHER_OVERHEAD_BYTES;
     if (!is_next) {
-        return apply_refuse(a, SG_CONFLICT, "this is not the next piece to re-encrypt with key %u", key);
+        return apply_refuse(a, SG_CONFLICT,
+                            "this is not the next piece to re-encrypt with key %u, so the step was ignored",
+                            key);
     }
     struct state_key at = key_inbound_piece(f.number, c->rekey.from);
     err = rows_put(a->rows, key_span(&at), c->rekey.data);

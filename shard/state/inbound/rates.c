@@ -81,7 +81,7 @@ static enum sg_err day_get(struct rows *r, struct span originator, struct day da
     *out = (struct rates_day){.debits = 0};
     enum sg_err err = rows_get(r, key_span(&key), &value);
     if (err == SG_OK && !day_decode(value, out)) {
-        return store_corrupt(r, &key, "invalid count of returns");
+        return store_corrupt(r, &key, "the stored count of returns is damaged");
     }
     return err == SG_NOTFOUND ? SG_OK : err;
 }
@@ -145,7 +145,7 @@ enum sg_err rates_sent_end(struct apply *a, const struct rates_count *c, const s
         struct span before;
         err = rows_get(a->rows, key_span(&key), &before); /* By an earlier step of the same file. */
         if (err == SG_OK && before.n != SHARE_SIZE) {
-            return store_corrupt(a->rows, &key, "invalid count of an originator's debits");
+            return store_corrupt(a->rows, &key, "the stored count of an originator's debits is damaged");
         }
         be32_put(share, (uint32_t)file->creation_day.n);
         be64_put(share + 4, t->debits + (err == SG_OK ? be64_get(before.p + 4) : 0));
@@ -166,7 +166,8 @@ static enum sg_err take_back(struct apply *a, uint64_t file, struct span origina
     struct rates_day d;
     enum sg_err err = rows_get(a->rows, key_span(&key), &value);
     if (err != SG_OK || value.n != SHARE_SIZE) {
-        return err == SG_OK         ? store_corrupt(a->rows, &key, "invalid count of an originator's debits")
+        return err == SG_OK
+                   ? store_corrupt(a->rows, &key, "the stored count of an originator's debits is damaged")
                : err == SG_NOTFOUND ? SG_OK /* It was sealed before anybody counted. */
                                     : err;
     }
@@ -235,7 +236,7 @@ static enum sg_err sum_of(struct rows *r, struct span originator, struct day tod
     while ((err = kv_next(&c)) == SG_OK) {
         struct rates_day d;
         if (!day_decode(c.value, &d)) {
-            err = kv_corrupt(r->kv, KV_STATE, rows_key(&c), "invalid count of returns");
+            err = kv_corrupt(r->kv, KV_STATE, rows_key(&c), "the stored count of returns is damaged");
             break;
         }
         sum_add(out, &d);
@@ -310,7 +311,7 @@ enum sg_err state_rates(struct rows *r, struct day today, struct arena *a, struc
         struct rates_day d;
         struct span originator = key_rate_originator(rows_key(&c));
         if (!day_decode(c.value, &d)) {
-            err = kv_corrupt(r->kv, KV_STATE, rows_key(&c), "invalid count of returns");
+            err = kv_corrupt(r->kv, KV_STATE, rows_key(&c), "the stored count of returns is damaged");
             break;
         }
         if (key_rate_day(rows_key(&c)).n <= today.n - RATE_DAYS) {

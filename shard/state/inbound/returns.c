@@ -23,8 +23,8 @@ static bool is_harmless(struct span why)
 const char *item_advice(const struct item_row *item)
 {
     if (item->dishonored_by != 0 && item->fault != ITEM_FAULT_NONE) {
-        return "your answer is submitted ('shardgate returns show' names it). Resolve this exception once "
-               "the answer is at the bank";
+        return "your dishonor or contest is submitted ('shardgate returns show ABA N' names it). Resolve "
+               "this exception once that entry is at the bank";
     }
     if (item->item.kind == ITEM_DISHONORED && item->fault == ITEM_FAULT_UNKNOWN) {
         return "if your bank's return was correct, contest the dishonor within two banking days with "
@@ -56,32 +56,33 @@ const char *item_advice(const struct item_row *item)
                      "inbound_lenient"
                    : "check the line in the file, ask the bank what it should say, and book that manually";
     case ITEM_FAULT_UNKNOWN:
-        return "search for the payment by amount and date with 'shardgate transfers find', or tell the bank "
+        return "search for the payment with 'shardgate transfers find --amount DOLLARS', or tell the bank "
                "that it is not yours";
     case ITEM_FAULT_AMOUNT:
-        return "compare it with 'shardgate transfers show', and ask the bank which amount it moved";
+        return "compare the bank's entry with the payment ('shardgate transfers show ID'), and ask the bank "
+               "which amount it moved";
     case ITEM_FAULT_RECEIVER:
-        return "compare it with 'shardgate transfers show'. If it is this payment, resolve the exception "
-               "with --as accepted";
+        return "compare the bank's entry with the payment ('shardgate transfers show ID'). If it is this "
+               "payment, resolve the exception with --as accepted";
     case ITEM_FAULT_AGAIN:
         return "if the bank moved the money twice, dishonor the second return with 'shardgate returns "
-               "dishonor --as R67'";
+               "dishonor ABA N --as R67'";
     case ITEM_FAULT_LATE:
-        return "dishonor it within five banking days with 'shardgate returns dishonor --as R68', or resolve "
-               "the exception with --as accepted";
+        return "dishonor the late return within five banking days with 'shardgate returns dishonor ABA N "
+               "--as R68', or resolve the exception with --as accepted";
     case ITEM_FAULT_NOT_SENT:
         return "the bank has this payment, but its file is not marked as sent. Run 'shardgate files resolve "
-               "FILE --as uploaded', then resolve the exception with --as accepted";
+               "FILE --as uploaded --reason TEXT', then resolve the exception with --as accepted";
     case ITEM_FAULT_REVERSED:
-        return "if the reversal was paid, dishonor the return with 'shardgate returns dishonor --as R62'. "
-               "Otherwise, resolve the exception with --as accepted";
+        return "if the reversal was paid, dishonor the return with 'shardgate returns dishonor ABA N --as "
+               "R62'. Otherwise, resolve the exception with --as accepted";
     case ITEM_FAULT_PERSON:
         return "read the bank's message, and answer the bank directly";
     case ITEM_FAULT_REQUEUED:
         return "this item is about the original payment, so the bank had it after all. If the requeued "
-               "payment must not be sent, stop it with 'shardgate transfers cancel' or 'shardgate files "
-               "cancel'. If both have this trace number, ask the bank. Resolving with --as accepted applies "
-               "the item to the requeued payment";
+               "payment must not be sent, stop it with 'shardgate transfers cancel ID' or 'shardgate files "
+               "cancel FILE'. If both have this trace number, ask the bank. Resolving with --as accepted "
+               "applies the item to the requeued payment";
     case ITEM_FAULT_OFFSET:
     case ITEM_FAULT_NONE:
     case ITEM_FAULTS:
@@ -205,7 +206,9 @@ enum sg_err apply_returns(struct apply *a)
     }
     bool is_next = c->returns.from == f.read.offset;
     if ((f.state != INBOUND_STORED && f.state != INBOUND_READING) || !is_next) {
-        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " was already read past that position",
+        return apply_refuse(a, SG_CONFLICT,
+                            "inbound file %" PRIu64
+                            " was already read past that position, so the repeated step was ignored",
                             f.number);
     }
     if (c->returns.upto.offset < f.read.offset || c->returns.upto.offset > f.size_bytes) {
@@ -276,7 +279,8 @@ static enum sg_err allow(struct apply *a, const struct item_row *item)
         return err;
     }
     if (!was_shut) {
-        return apply_same(a, "item %" PRIu64 " does not block an account", item->number);
+        return apply_same(a, "item %" PRIu64 " does not block an account, so there is nothing to unblock",
+                          item->number);
     }
     struct span why = apply_text(a, a->command->decide.reason, REASON_SIZE_MAX);
     return apply_event(a, EVENT_RECEIVER_ALLOWED, t.id,

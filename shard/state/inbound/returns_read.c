@@ -424,8 +424,8 @@ enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, 
     tracer_release(&read.tracer);
     if (err == SG_NOTFOUND && c->returns.items_count + c->returns.incoming_count == 0) {
         c->returns.upto = f.read;
-        c->returns.failed =
-            span_str("its content is no longer stored. Load the file again with 'shardgate inbound put'");
+        c->returns.failed = span_str("the file's content is no longer stored. Load the file again with "
+                                     "'shardgate inbound put ABA FILE'");
     }
     reading->inbound = f.number;
     reading->sha256 = f.sha256;

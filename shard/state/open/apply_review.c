@@ -102,7 +102,7 @@ static enum sg_err acknowledge(struct apply *a)
                    : err;
     }
     if (reason.n == 0) {
-        return apply_refuse(a, SG_INVALID, "an acknowledgment needs a reason");
+        return apply_refuse(a, SG_INVALID, "an acknowledgment needs a reason (--reason)");
     }
     a->result.money = item.money;
     if (item.is_acknowledged) {
@@ -126,7 +126,7 @@ static enum sg_err settle(struct apply *a)
     enum sg_err err = store_get_file(a->rows, a->command->review.number, a->arena, &f);
     if (err == SG_NOTFOUND ||
         (err == SG_OK && (!file_is_settling(&f) || file_first_day(&f).n > a->command->review.day.n))) {
-        return apply_same(a, "no entry of this file has settled");
+        return apply_same(a, "no entry of this file has settled, so there is nothing to record");
     }
     if (err != SG_OK) {
         return err;
@@ -146,7 +146,9 @@ enum sg_err apply_review(struct apply *a)
     bool needs_kind = c->review.step != REVIEW_FILE && c->review.step != REVIEW_SETTLE;
     if (c->level < LEVEL_STATUS || (needs_kind && c->review.kind == OPEN_NONE) ||
         c->review.number > UINT64_MAX >> 8) {
-        return apply_refuse(a, SG_INVALID, "this command needs format version %u and an open item",
+        return apply_refuse(a, SG_INVALID,
+                            "this command needs format version %u and an open item (see 'shardgate upgrade "
+                            "status' and 'shardgate open-items list')",
                             LEVEL_STATUS);
     }
     switch (c->review.step) {
@@ -163,5 +165,5 @@ enum sg_err apply_review(struct apply *a)
     case REVIEW_STEPS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has a step");
+    check_failed(__FILE__, __LINE__, "a decoded command has an unknown step");
 }

@@ -123,7 +123,7 @@ static enum sg_err read_notice(struct rows *r, struct open_item *item)
     struct span value;
     enum sg_err err = rows_get(r, key_span(&key), &value);
     if (err == SG_OK && value.n != NOTICE_SIZE) {
-        return store_corrupt(r, &key, "invalid notice of an open item");
+        return store_corrupt(r, &key, "the stored notice of an open item is damaged");
     }
     item->is_announced = err == SG_OK && be64_get(value.p) >= item->version;
     item->is_acknowledged = item->is_announced && value.p[8] != 0;
@@ -229,7 +229,7 @@ enum sg_err open_item_first_gone(struct rows *r, struct arena *a, struct open_it
     while (err == SG_OK && (err = store_walk_next(&walk, &key, &value)) == SG_OK) {
         struct state_key whole = key_number(TABLE_NOTICES, key);
         if (!open_item_of_key(key, out) || value.n != NOTICE_SIZE) {
-            err = store_corrupt(r, &whole, "invalid notice of an open item");
+            err = store_corrupt(r, &whole, "the stored notice of an open item is damaged");
             break;
         }
         out->is_acknowledged = value.p[8] != 0;

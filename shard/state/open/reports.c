@@ -15,7 +15,7 @@ enum sg_err report_of(struct rows *r, uint64_t key, struct span value, struct ar
 {
     if (!open_item_of_key(key, out) || value.n < HEAD_SIZE) {
         struct state_key whole = key_number(TABLE_REPORTS, key);
-        return store_corrupt(r, &whole, "invalid open item row");
+        return store_corrupt(r, &whole, "the stored record of an open item is damaged");
     }
     out->money = (struct money){
         be64_get(value.p), {(int64_t)be64_get(value.p + 8)}, {(int64_t)be64_get(value.p + 16)}};

@@ -89,7 +89,7 @@ static enum sg_err read_block(struct rows *r, const struct kv_cursor *c, struct 
                               struct block_row *out)
 {
     if (!key_number_of(rows_key(c), first)) {
-        return kv_corrupt(r->kv, KV_STATE, rows_key(c), "key without a number");
+        return kv_corrupt(r->kv, KV_STATE, rows_key(c), "a stored key lacks its number");
     }
     struct state_key key = key_number(TABLE_BLOCKS, *first);
     return store_decoded(r, &key, "block of payments", block_row_decode(c->value, a, out));
@@ -107,7 +107,7 @@ static enum sg_err get_left(struct rows *r, uint64_t first, uint64_t *left, bool
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != 8) {
-        return store_corrupt(r, &key, "invalid bitmap of a block of payments");
+        return store_corrupt(r, &key, "the stored bitmap of a block of payments is damaged");
     }
     *left = be64_get(value.p);
     return SG_OK;

@@ -113,7 +113,9 @@ enum sg_err state_settings_of_file(struct rows *r, const struct command_seal *fi
     struct state_key key = key_number(TABLE_SETTINGS, file->settings_version);
     enum sg_err err = store_must(r, &key, state_settings_at(r, file->settings_version, level, a, out));
     if (err == SG_OK && !stream_take(out, file->stream)) {
-        err = store_corrupt(r, &key, "the settings lack the stream of a file that was built with them");
+        err = store_corrupt(
+            r, &key,
+            "the stored settings are damaged: they lack the stream of a file that was built with them");
     }
     return err;
 }
@@ -174,7 +176,7 @@ static enum sg_err follow_file(struct rows *r, struct transfer_row *t)
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != 8 && value.n != 16) {
-        return store_corrupt(r, &key, "invalid index of an abandoned file");
+        return store_corrupt(r, &key, "the stored index of an abandoned file is damaged");
     }
     bool is_revived = value.n == 16;
     t->state = is_revived ? TRANSFER_SEALED : TRANSFER_CANCELLED;
@@ -425,7 +427,7 @@ enum sg_err state_file_removed(struct rows *r, uint64_t file, int64_t *time_ms)
     struct span value;
     enum sg_err err = rows_get(r, key_span(&key), &value);
     if (err == SG_OK && value.n != 8 && value.n != REMOVED_FILE_SIZE) {
-        return store_corrupt(r, &key, "invalid time of a removed file");
+        return store_corrupt(r, &key, "the stored time of a removed file is damaged");
     }
     *time_ms = err == SG_OK ? (int64_t)be64_get(value.p) : 0;
     return err;
@@ -553,7 +555,8 @@ enum sg_err store_get_members(struct rows *r, uint64_t file, struct arena *a, ui
     while (err == SG_OK && (err = kv_next(&c)) == SG_OK) {
         err = members_of(r, rows_key(&c), c.value, &scratch, &row);
         if (err == SG_OK && row.first != all.n / sizeof(**out)) {
-            err = kv_corrupt(r->kv, KV_STATE, rows_key(&c), "earlier payments of the file are missing");
+            err = kv_corrupt(r->kv, KV_STATE, rows_key(&c),
+                             "the stored list of the file's payments lacks its earlier part");
         }
         if (err == SG_OK) {
             bytes_append(&all, row.seqs, row.count * sizeof(**out));

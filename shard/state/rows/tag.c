@@ -34,7 +34,7 @@ enum sg_err tag_get(struct rows *r, struct span id, struct removed_transfer *out
         return err;
     }
     if ((value.n != TAG_VALUE_SIZE && value.n != TAG_VALUE_SIZE + 1) || value.p[0] > 1) {
-        return store_corrupt(r, &key, "invalid tag of a removed payment");
+        return store_corrupt(r, &key, "the stored record of a removed payment is damaged");
     }
     *out = (struct removed_transfer){.state = value.p[0] != 0 ? TRANSFER_CANCELLED : TRANSFER_SEALED,
                                      .file = be64_get(value.p + 1),

@@ -32,8 +32,10 @@ static enum sg_err refuse_sealed(struct apply *a, const struct transfer_row *row
     }
     if (err == SG_NOTFOUND && row->file <= a->counters.removed_file) {
         a->result.file = row->file;
-        return apply_refuse(a, SG_CONFLICT, "too late: the payment was in file %llu, which is being removed",
-                            (unsigned long long)row->file);
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "too late: the payment was in file %llu, which is being removed after its retention period",
+            (unsigned long long)row->file);
     }
     if (err != SG_OK) {
         return store_must(a->rows, &key, err);
@@ -153,9 +155,11 @@ static enum sg_err refuse_unknown(struct apply *a, struct span id)
         return err;
     }
     if (was.ahead_ms != 0) {
-        return is_wanted
-                   ? apply_same(a, "the payment was already canceled before it arrived")
-                   : apply_refuse(a, SG_CONFLICT, "too late: the payment was canceled before it arrived");
+        return is_wanted ? apply_same(a, "the payment was already canceled before it arrived (its NACHA file "
+                                         "was canceled in advance)")
+                         : apply_refuse(a, SG_CONFLICT,
+                                        "too late: the payment was canceled before it arrived (its NACHA "
+                                        "file was canceled in advance)");
     }
     if (was.state == TRANSFER_CANCELLED && is_wanted) {
         return apply_same(a, "the payment was already canceled, and was removed after its retention period");
@@ -178,8 +182,10 @@ static enum sg_err cancel_cancelled(struct apply *a, struct transfer_row *row)
         return apply_refuse(a, SG_CONFLICT, "too late: the payment is recorded as paid elsewhere");
     }
     if (!row->refused || !ach_intake_is_payment(a->command->cancel.id)) {
-        return apply_same(a, "the payment was already canceled at log index %llu",
-                          (unsigned long long)row->cancelled_index);
+        return apply_same(
+            a,
+            "the payment was already canceled at log index %llu of the shard's Raft log, so nothing changed",
+            (unsigned long long)row->cancelled_index);
     }
     struct span reason = apply_text(a, a->command->cancel.reason, REASON_SIZE_MAX);
     row->refused = false;
@@ -229,7 +235,7 @@ enum sg_err apply_cancel(struct apply *a)
     case TRANSFER_STATES:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has a state");
+    check_failed(__FILE__, __LINE__, "a decoded row has an unknown state");
 }
 
 /* --- Held, let go, refused ----------------------------------------------------------- */
@@ -318,7 +324,7 @@ enum sg_err state_first_held(struct rows *r, uint64_t *seq, int64_t *until_ms)
     enum sg_err err = kv_next(&c);
     struct span key = err == SG_OK ? rows_key(&c) : SPAN_NONE;
     if (err == SG_OK && (key.n != 17 || (int64_t)be64_get(key.p + 1) <= 0)) {
-        err = kv_corrupt(r->kv, KV_STATE, c.key, "invalid expiry of a hold");
+        err = kv_corrupt(r->kv, KV_STATE, c.key, "the stored expiry time of a payment's hold is damaged");
     } else if (err == SG_OK) {
         *until_ms = (int64_t)be64_get(key.p + 1);
         *seq = be64_get(key.p + 9);
@@ -341,7 +347,7 @@ enum sg_err apply_holds_over(struct apply *a)
         struct state_key key = key_held_until(until_ms, seq);
         err = store_must(a->rows, &key, store_get_transfer(a->rows, seq, a->arena, &row));
         if (err == SG_OK && (row.state != TRANSFER_HELD || row.held_until_ms != until_ms)) {
-            return store_corrupt(a->rows, &key, "the expiry does not match the payment's hold");
+            return store_corrupt(a->rows, &key, "the stored expiry time does not match the payment's hold");
         }
         row.released_index = a->index;
         err = err == SG_OK ? store_content(a->rows, &row, a->arena, &t) : err;
@@ -358,7 +364,9 @@ enum sg_err apply_holds_over(struct apply *a)
     if (err != SG_OK && err != SG_NOTFOUND) {
         return err;
     }
-    return count > 0 ? SG_OK : apply_refuse(a, SG_CONFLICT, "no hold of a payment has expired");
+    return count > 0
+               ? SG_OK
+               : apply_refuse(a, SG_CONFLICT, "no hold of a payment has expired, so no payment was released");
 }
 
 /* One that was set aside is judged anew, as if it came today. What that can't see, the next window's trial does. */
@@ -387,7 +395,8 @@ enum sg_err decide_release(struct apply *a, struct transfer_row *row, struct spa
     enum sg_err err = move(a, row, TRANSFER_PENDING);
     err = err == SG_OK && was_held ? receiver_decided(a, row, true) : err;
     if (overrides) {
-        a->result.reason = span_str("this release overrides screening: the service has not answered");
+        a->result.reason = span_str("this release overrides screening: the service has not answered, and the "
+                                    "payment will be sent without its decision");
     }
     return err != SG_OK
                ? err
@@ -438,11 +447,11 @@ static enum sg_err record_paid(struct apply *a, struct transfer_row *row, struct
                             LEVEL_STATUS);
     }
     if (row->is_paid_elsewhere) {
-        return apply_same(a, "it is already recorded as paid elsewhere");
+        return apply_same(a, "the payment is already recorded as paid elsewhere");
     }
     enum sg_err err = facts_refuse(a, ACTION_PAID_ELSEWHERE, row, &why);
     if (err == SG_OK && why != NULL) {
-        return apply_refuse(a, SG_CONFLICT, "cannot record it as paid elsewhere: %s", why);
+        return apply_refuse(a, SG_CONFLICT, "cannot record the payment as paid elsewhere: %s", why);
     }
     err = err == SG_OK && row->state == TRANSFER_PENDING ? refuse_taken(a, row, &is_taken) : err;
     err = err == SG_OK ? store_content(a->rows, row, a->arena, &t) : err;
@@ -503,7 +512,7 @@ static enum sg_err decide_held(struct apply *a, struct transfer_row *row, struct
     case SCREEN_PAID_ELSEWHERE:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has a verdict");
+    check_failed(__FILE__, __LINE__, "a decoded command has an unknown verdict");
 }
 
 /* Refuse what the table of actions does not allow for a payment that is pending or canceled. */
@@ -548,13 +557,19 @@ static enum sg_err decide_other(struct apply *a, struct transfer_row *row, struc
     }
     if (row->state == TRANSFER_CANCELLED) {
         return verdict == SCREEN_REFUSE && row->refused
-                   ? apply_same(a, "the payment was already refused at log index %llu", cancelled)
-                   : apply_refuse(a, SG_CONFLICT, "too late: the payment was %s at log index %llu",
+                   ? apply_same(a,
+                                "the payment was already refused at log index %llu of the shard's Raft log, "
+                                "so nothing changed",
+                                cancelled)
+                   : apply_refuse(a, SG_CONFLICT,
+                                  "too late: the payment was %s at log index %llu of the shard's Raft log",
                                   row->refused ? "refused" : "canceled", cancelled);
     }
     if (verdict == SCREEN_RELEASE && row->released_index != 0) {
-        return apply_same(a, "the payment was already released at log index %llu",
-                          (unsigned long long)row->released_index);
+        return apply_same(
+            a,
+            "the payment was already released at log index %llu of the shard's Raft log, so nothing changed",
+            (unsigned long long)row->released_index);
     }
     if (row->state == TRANSFER_SEALED) {
         return refuse_sealed(a, row);
@@ -610,7 +625,9 @@ enum sg_err apply_screen(struct apply *a)
         return record_paid(a, &row, reason);
     }
     if (a->command->screen.is_answer && !transfer_awaits_screening(&row)) {
-        return apply_refuse(a, SG_CONFLICT, "the payment no longer waits for this screening answer");
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "the payment no longer waits for this screening answer, so the answer was ignored");
     }
     if (a->command->screen.is_answer && (a->command->level >= LEVEL_STATUS || row.is_unscreened)) {
         return take_answer(a, &row, reason);
@@ -662,12 +679,14 @@ enum sg_err apply_quarantine(struct apply *a)
     uint64_t count = 0;
     enum sg_err err = store_get_window(a->rows, &c->quarantine.window, &w);
     if (err == SG_NOTFOUND || (err == SG_OK && w.state != WINDOW_CLOSED)) {
-        return apply_refuse(a, SG_CONFLICT, "window %s is not being sealed",
+        return apply_refuse(a, SG_CONFLICT, "window %s is not being sealed, so no payment was quarantined",
                             apply_window_text(a, &c->quarantine.window));
     }
     enum sg_err has_draft = err == SG_OK ? store_get_draft(a->rows, a->arena, &draft) : SG_NOTFOUND;
     if (has_draft == SG_OK) {
-        return apply_refuse(a, SG_CONFLICT, "a file is being sealed in steps");
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "a file is being sealed in steps, so this command must wait until the file is complete");
     }
     err = has_draft == SG_NOTFOUND ? err : has_draft;
     err = err == SG_OK ? store_get_window_settings(a->rows, &w, c->level, a->arena, &settings) : err;
@@ -676,5 +695,6 @@ enum sg_err apply_quarantine(struct apply *a)
     }
     return err != SG_OK || count > 0
                ? err
-               : apply_refuse(a, SG_CONFLICT, "none of these payments blocks the window anymore");
+               : apply_refuse(a, SG_CONFLICT,
+                              "none of these payments blocks the window anymore, so none was quarantined");
 }

@@ -100,8 +100,9 @@ static enum sg_err find_original(struct apply *a, const struct settings *s, stru
         }
         err = rows_get(a->rows, key, &value);
         if (err == SG_OK) {
-            err = value.n < FIXED_SIZE ? store_corrupt(a->rows, &d->key, "invalid batch row")
-                                       : is_recent(a, s, file, value, &recent);
+            err = value.n < FIXED_SIZE
+                      ? store_corrupt(a->rows, &d->key, "the stored record of a submitted batch is damaged")
+                      : is_recent(a, s, file, value, &recent);
         }
         d->of = recent ? file : SPAN_NONE;
     }
@@ -121,7 +122,7 @@ static enum sg_err load(struct apply *a, const struct settings *s, struct duplic
         return err;
     }
     if (value.n < FIXED_SIZE || value.n > FIXED_SIZE + TRANSFER_ID_SIZE_MAX) {
-        return store_corrupt(a->rows, &d->key, "invalid batch row");
+        return store_corrupt(a->rows, &d->key, "the stored record of a submitted batch is damaged");
     }
     d->first = be64_get(value.p);
     d->last = be64_get(value.p + 8);

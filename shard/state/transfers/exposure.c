@@ -51,7 +51,7 @@ static enum sg_err last_upto(struct rows *r, struct span originator, struct day 
     rows_cursor_from(&c, key_span(&from));
     enum sg_err err = kv_next(&c);
     if (err == SG_OK && (rows_key(&c).n != from.n || c.value.n != ROW_SIZE)) {
-        err = kv_corrupt(r->kv, KV_STATE, rows_key(&c), "invalid exposure row");
+        err = kv_corrupt(r->kv, KV_STATE, rows_key(&c), "a stored total for an exposure limit is damaged");
     }
     if (err == SG_OK) {
         *found = key_tally_day(rows_key(&c));

@@ -25,7 +25,7 @@ static enum sg_err get_newest(struct rows *r, const struct state_key *key, uint6
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != 8) {
-        return store_corrupt(r, key, "invalid number of a NOC");
+        return store_corrupt(r, key, "the stored number of a NOC is damaged");
     }
     *number = be64_get(value.p);
     return SG_OK;

@@ -33,7 +33,7 @@ static enum sg_err get(struct apply *a, struct state_key key, size_t size, size_
 {
     enum sg_err err = rows_get(a->rows, key_span(&key), value);
     return err == SG_OK && value->n != size && value->n != more
-               ? store_corrupt(a->rows, &key, "invalid receiver row")
+               ? store_corrupt(a->rows, &key, "the stored record of a receiver is damaged")
                : err;
 }
 
@@ -201,7 +201,7 @@ enum sg_err receivers_prenote(struct apply *a, const struct receivers *r, const 
     }
     enum sg_err err = rows_get(a->rows, key_span(&key), id);
     if (err == SG_OK && (id->n == 0 || id->n > TRANSFER_ID_SIZE_MAX)) {
-        return store_corrupt(a->rows, &key, "invalid ID of a prenote");
+        return store_corrupt(a->rows, &key, "the stored ID of a prenote is damaged");
     }
     *id = err == SG_OK ? arena_dup(a->arena, *id) : SPAN_NONE;
     return err == SG_NOTFOUND ? SG_OK : err;

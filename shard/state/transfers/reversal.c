@@ -61,8 +61,8 @@ static const char *kind_fault(const struct transfer *t, const struct transfer *o
         return "the original payment moved no money";
     }
     if (sec_is_passed(original->sec)) {
-        return "the original's SEC code is only passed through. Give the bank the reversal in a separate "
-               "file";
+        return "Shardgate passes entries of the original's SEC code through unchanged, and cannot reverse "
+               "them. Give the bank the reversal in a separate file";
     }
     if (is_correction(t)) {
         return NULL;
@@ -313,16 +313,16 @@ static const char *way_fault(const struct transfer *t, const struct transfer_row
                                    : NULL;
     }
     if (transfer_waits(row->state)) {
-        return is_retry(t)
-                   ? "the original is not in a file yet"
-                   : "the original is not in a file yet. Cancel it instead with 'shardgate transfers cancel'";
+        return is_retry(t) ? "the original is not in a file yet, so there is no return to retry"
+                           : "the original is not in a file yet. Cancel it instead with 'shardgate transfers "
+                             "cancel ID'";
     }
     if (file->state == FILE_UPLOADED) {
         return NULL;
     }
-    return is_retry(t) ? "the bank does not have the original's file yet"
+    return is_retry(t) ? "the bank does not have the original's file yet, so there is no return to retry"
                        : "the bank does not have the original's file yet. Stop the file instead with "
-                         "'shardgate files cancel'";
+                         "'shardgate files cancel FILE'";
 }
 
 /* The receiver's bank has a reversal within so many banking days of the original's settlement, and
@@ -337,7 +337,7 @@ static const char *time_fault(const struct apply *a, const struct settings *s, c
     uint32_t leaves = a->command->submit.leaves_day;
     if (leaves == 0) {
         return "the leader cannot tell today's date, because it lacks this shard's time zone or its clock is "
-               "wrong";
+               "wrong. Fix that on the leader, and try again";
     }
     if (leaves <= (uint32_t)limit.n) {
         return NULL;
@@ -423,7 +423,7 @@ static enum sg_err corrected_fault(struct apply *a, const struct transfer_row *r
     const struct ach_reason *reason = err == SG_OK ? ach_reason_of(item.item.reason) : NULL;
     err = err == SG_OK || err == SG_NOTFOUND ? live_index(a, row->corrected_by, &corrected) : err;
     if (reason != NULL && reason->may_retry) {
-        *why = "the original was returned for lack of funds. Retry it with the field retries";
+        *why = "the original was returned for lack of funds. Retry it with the field retries instead";
     } else if (reason != NULL && reason->is_unauthorized) {
         *why = "the original was returned as unauthorized. The receiver must authorize a new payment first";
     } else if (corrected > row->returned_index) { /* Those before it were next ones. */
@@ -492,7 +492,8 @@ static enum sg_err returned_fault(struct apply *a, const struct settings *s, con
     if (is_correction(t)) {
         return corrected_fault(a, row, why);
     }
-    *why = "the original was returned, so there is nothing to reverse ('shardgate transfers show')";
+    *why = "the original was returned, so there is nothing to reverse ('shardgate transfers show ID' shows "
+           "the return)";
     return SG_OK;
 }
 
@@ -643,9 +644,9 @@ enum sg_err reversal_stream(struct rows *r, const struct settings *s, const stru
     const struct stream_settings *taken = stream_of(s, file.seal.stream, t);
     if (taken != NULL && taken->stays && !file.stays) {
         *why = arena_printf(a,
-                            "it would go into stream " SPAN_FMT
-                            ", which has upload: never, and would not reach the "
-                            "bank. Configure a stream that uploads it, and submit it again",
+                            "the payment would go into stream " SPAN_FMT
+                            ", which has upload: never, and would not reach the bank. Configure a stream "
+                            "that uploads it, and submit it again",
                             SPAN_ARG(taken->name));
     }
     *stream = file.seal.stream;

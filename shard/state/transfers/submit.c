@@ -59,11 +59,11 @@ static void answer_unpaid(struct apply *a, const struct fold_row *fold, struct s
 {
     result->state = state;
     if (fold->seq == 0) {
-        result->reason =
-            span_str(arena_printf(a->arena,
-                                  "its file was canceled at log index %llu, before the payment arrived, so "
-                                  "it will not be paid. Give a corrected file a different file ID modifier",
-                                  (unsigned long long)fold->index));
+        result->reason = span_str(arena_printf(
+            a->arena,
+            "the payment's NACHA file was canceled at log index %llu, before the payment arrived, so it will "
+            "not be paid. Give a corrected file a different file ID modifier",
+            (unsigned long long)fold->index));
         return;
     }
     result->reason = span_str(arena_printf(a->arena,
@@ -80,13 +80,13 @@ static void answer_held(struct apply *a, struct submit_result *result, struct sp
 {
     result->held = true;
     if (a->command->level >= LEVEL_STATUS && span_is(why, HELD_FOR_SCREENING)) {
-        result->reason =
-            span_str("it is being screened, and goes into a file when the screening service accepts it");
+        result->reason = span_str(
+            "the payment is being screened, and goes into a file when the screening service accepts it");
         return;
     }
-    result->reason =
-        span_str(arena_printf(a->arena, "it is held until an operator runs 'shardgate transfers release': %s",
-                              reason_shown(why, a->arena)));
+    result->reason = span_str(arena_printf(
+        a->arena, "the payment is held until an operator runs 'shardgate transfers release ABA ID': %s",
+        reason_shown(why, a->arena)));
 }
 
 /* Only a payment that is known to be unpaid gets the advice to use a new id. */
@@ -100,9 +100,8 @@ static enum sg_err answer_status(struct apply *a, const struct transfer_row *row
     err = err == SG_OK ? facts_of_payment(&r, row, &f) : err;
     *is_unknown = err == SG_OK && payment_status(&f) == PAYMENT_UNKNOWN;
     if (*is_unknown) {
-        result->reason =
-            span_str("it was canceled here, but the bank says that it has a file with it, so it may be paid. "
-                     "Ask the bank before you pay it again");
+        result->reason = span_str("the payment was canceled here, but the bank says that it has a file with "
+                                  "it, so it may be paid. Ask the bank before you pay it again");
     }
     return err;
 }
@@ -120,8 +119,8 @@ static enum sg_err answer_folded(struct apply *a, const struct fold_row *fold, s
                           : store_must(a->rows, &key, store_get_transfer(a->rows, fold->seq, a->arena, &row));
     bool is_unknown = false;
     if (err == SG_OK && row.is_paid_elsewhere) {
-        result->reason =
-            span_str("an operator has recorded that it was paid outside this cluster. Do not pay it again");
+        result->reason = span_str(
+            "an operator has recorded that the payment was paid outside this cluster. Do not pay it again");
         result->stream = row.stream;
         return SG_OK;
     }
@@ -461,8 +460,9 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     err = err == SG_OK ? find_prenote(a, s, t, &prenote) : err;
     if (prenote.n > 0 && held.n == 0) {
         result->prenote = prenote;
-        result->reason = span_str(arena_printf(
-            a->arena, "it is sent after the waiting period of prenote " SPAN_FMT, SPAN_ARG(prenote)));
+        result->reason = span_str(
+            arena_printf(a->arena, "the payment is sent after the waiting period of prenote " SPAN_FMT,
+                         SPAN_ARG(prenote)));
     }
     return err == SG_OK ? store_accepted(a, s, t, held, prenote) : err;
 }
@@ -606,8 +606,10 @@ enum sg_err apply_submit(struct apply *a)
 {
     struct state_submission s = {.count = 0};
     if (has_old_key(a) && !FAULT_BUG("account-in-clear")) {
-        return apply_refuse(a, SG_UNAVAILABLE, "this shard now encrypts with key %u. Try again",
-                            a->counters.key);
+        return apply_refuse(
+            a, SG_UNAVAILABLE,
+            "this shard now encrypts with key %u, so the payments were not accepted. Try again",
+            a->counters.key);
     }
     enum sg_err err = apply_settings_now(a, &s.settings);
     if (err == SG_NOTFOUND) {
@@ -617,7 +619,8 @@ enum sg_err apply_submit(struct apply *a)
         s.exposure = exposure_begin(a, &s.settings);
         if (!receivers_begin(a, &s.settings, s.exposure.day, &s.receivers)) {
             return apply_refuse(a, SG_UNAVAILABLE,
-                                "this shard's rules for receivers have just changed. Try again");
+                                "this shard's rules for receivers have just changed, so the payments were "
+                                "not accepted. Try again");
         }
         err = submit_all(a, &s);
     }

@@ -19,7 +19,7 @@ enum sg_err unit_get(struct rows *r, uint64_t seq, struct unit *out)
         return err;
     }
     if (v.n < FIXED_SIZE || v.n > FIXED_SIZE + STREAM_NAME_SIZE_MAX) {
-        return store_corrupt(r, &key, "invalid balanced batch row");
+        return store_corrupt(r, &key, "the stored record of a balanced batch is damaged");
     }
     *out = (struct unit){.seq = seq,
                          .size = be32_get(v.p),
@@ -78,13 +78,15 @@ const char *unit_refusal(const struct unit *u, bool *needs_person)
 {
     *needs_person = u->cancelled > 0 || u->accepted < u->size;
     if (u->cancelled > 0) {
-        return "an entry of its balanced batch was canceled. Cancel the others too, and submit a corrected "
-               "batch";
+        return "an entry of the payment's balanced batch was canceled. Cancel the others too, and submit a "
+               "corrected batch";
     }
     if (u->accepted < u->size) {
-        return "its balanced batch is incomplete. Submit the same file again";
+        return "the payment's balanced batch is incomplete. Submit the same file again";
     }
-    return u->held > 0 ? "an entry of its balanced batch is held, and the batch leaves together" : NULL;
+    return u->held > 0
+               ? "an entry of the payment's balanced batch is held, and the batch can only be sent as a whole"
+               : NULL;
 }
 
 void unit_date(const struct settings *s, bool is_next_day, struct transfer *t)

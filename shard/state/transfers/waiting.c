@@ -47,7 +47,7 @@ enum sg_err state_waiting(struct rows *r, struct span stream, struct money *out)
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != ROW_SIZE) {
-        return store_corrupt(r, &key, "invalid total of pending payments");
+        return store_corrupt(r, &key, "the stored total of pending payments is damaged");
     }
     *out = (struct money){.count = be64_get(value.p),
                           .debit = {(int64_t)be64_get(value.p + 8)},
