@@ -118,7 +118,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612271212Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
+            example: "101 123000000 1230000002612271237Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
               \                 1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021      \
               \ GOLDIE LOCKS            0123000000000017\n"
       responses:
@@ -135,7 +135,7 @@ paths:
               example:
                 v: 1
                 routing_number: '123000000'
-                id: ach-123000000-2612271212Z
+                id: ach-123000000-2612271237Z
                 outcome: accepted
                 entries: 1
                 debit_cents: 0
@@ -214,7 +214,7 @@ paths:
                   status: returned
                   seq: 1
                   index: 8
-                  accepted_at: '2026-12-27T12:12:37.002Z'
+                  accepted_at: '2026-12-27T12:37:30.588Z'
                   originator: acme
                   sec: PPD
                   entry_description: SALARY
@@ -276,7 +276,7 @@ paths:
                 returnable_until: '2026-12-30'
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T12:12:37.002Z'
+                accepted_at: '2026-12-27T12:37:30.588Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -369,7 +369,7 @@ paths:
                 status: returned
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T12:12:37.002Z'
+                accepted_at: '2026-12-27T12:37:30.588Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -394,9 +394,9 @@ paths:
                 batch: 1
                 trace_number: '123000000000001'
                 attempts: 1
-                uploaded_at: '2026-12-27T12:12:38.352Z'
+                uploaded_at: '2026-12-27T12:37:31.058Z'
                 steps:
-                - {what: accepted, time: '2026-12-27T12:12:37.002Z', index: 8, text: committed by a quorum and applied}
+                - {what: accepted, time: '2026-12-27T12:37:30.588Z', index: 8, text: committed by a quorum and applied}
         default: {$ref: '#/components/responses/Problem'}
   /v1/find/{aba}:
     get:
@@ -459,7 +459,7 @@ paths:
               example:
                 v: 1
                 transfers:
-                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 47, accepted_at: '2026-12-27T12:12:38.068Z',
+                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 47, accepted_at: '2026-12-27T12:37:30.983Z',
                   originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '******',
                   amount: 120, name: Goldie Locks, individual_id: T0000020, cancelled_index: 48}
                 next: 0
@@ -579,7 +579,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 18
+                index: 17
                 file: 0
                 window: ''
                 text: ''
@@ -747,7 +747,7 @@ paths:
               example:
                 v: 1
                 open_items:
-                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T12:12:38.764Z', text: 1
+                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T12:37:31.198Z', text: 1
                     exception ($123.45) in returns or NOCs that need review, why: '', command: shardgate exceptions list 123000000}
         default: {$ref: '#/components/responses/Problem'}
   /v1/open-items/{aba}/{id}/acknowledge:
@@ -787,7 +787,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 148
+                index: 144
                 file: 0
                 window: ''
                 text: ''
@@ -906,8 +906,8 @@ paths:
               example:
                 v: 1
                 windows:
-                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T12:12:47.862Z', manual: true, late: false,
-                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 210, upload_by: null}
+                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T12:37:35.859Z', manual: true, late: false,
+                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 205, upload_by: null}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -973,7 +973,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 226, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 219, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/release:
     post:
@@ -1004,7 +1004,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 233, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 225, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1102,12 +1102,12 @@ paths:
                 id: 3
                 name: ACH-123000000-20261227-M3-C.ach
                 window: 2026-12-27 M3
-                state: claimed
+                state: hold
                 entries: 1
                 batches: 1
                 debit_cents: 0
                 credit_cents: 121
-                sha256: c90caae0204caef1c6e77cdd9abb4d143d44874a5122ec41d613729f801c2d09
+                sha256: 2d2dce9458c6ce505b2a7cb960dfa64c535c2d2b05ee72bb990d681357fd400f
                 attempts: 2
                 built_by: n1
                 uploaded_at: null
@@ -1118,7 +1118,7 @@ paths:
                 v: 1
                 modifier: C
                 creation_date: '2026-12-27'
-                creation_time: '12:12'
+                creation_time: '12:37'
                 size_bytes: 950
                 encrypted_bytes: null
                 encrypted_sha256: null
@@ -1128,10 +1128,10 @@ paths:
                 offsets: 0
                 trace_start: 17
                 settings_version: 7
-                sealed_at: '2026-12-27T12:12:42.216Z'
-                sealed_index: 133
+                sealed_at: '2026-12-27T12:37:32.984Z'
+                sealed_index: 129
                 events_from: 71
-                attempt: 152
+                attempt: 148
                 claimed_by: n1
                 term: 2
                 cancel_wanted: false
@@ -1140,7 +1140,7 @@ paths:
                 verified: false
                 pushing_since: null
                 sent_again: asked for by treasury
-                reason: asked for by treasury
+                reason: another file named ACH-123000000-20261227-M3-C.ach is already at the bank, so this one was not moved
                 evidence: null
                 evidence_text: null
                 totals_file: null
@@ -1157,11 +1157,16 @@ paths:
                 requeued: {entries: 0, debit_cents: 0, credit_cents: 0}
                 requeued_from: []
                 requeued_into: []
+                ask_the_bank: Have you received a file named ACH-123000000-20261227-M3-C.ach of 950 bytes, with 1 entry in 1 batch, debit $0.00,
+                  credit $1.21, after Dec 27, 2026 12:37 PM UTC? Is it complete, and will you process it?
+                if_it_has_it: shardgate files resolve 3 --shard 123000000 --as uploaded --reason "WHO SAID IT, WHEN"
+                if_not_send_again: shardgate files resend 3 --shard 123000000 --reason "WHO SAID IT, WHEN"
+                if_not_give_up: shardgate files resolve 3 --shard 123000000 --as abandoned --reason "WHO SAID IT, WHEN"
                 batch_totals:
                 - {number: 1, service_class: 220, sec: PPD, company: ACME ANVILS, company_id: '1234567890', description: SALARY, effective: '2026-12-28',
                   entries: 1, debit_cents: 0, credit_cents: 121}
                 waits: null
-                sent_bytes: 0
+                sent_bytes: null
         default: {$ref: '#/components/responses/Problem'}
     delete:
       operationId: deleteFilesAbaFile
@@ -1198,7 +1203,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 230
+                index: 223
                 file: 5
                 window: ''
                 text: ''
@@ -1247,7 +1252,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612271212C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
+              example: "101 123000000 1230000002612271237C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
                 \                   1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021  \
                 \     GOLDIE LOCKS            0123000000000017\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -1288,10 +1293,10 @@ paths:
                 batches: 2
                 debit_cents: 103
                 credit_cents: 652
-                sha256: 14181769f407abc2738592fd0c4ed853e870959686f4e695567ee2d44cd22f26
+                sha256: 6e801177c9a189d3f4f4de5a7c853a6a1489f1203db52004805253bfe7f940d0
                 attempts: 1
                 built_by: n1
-                uploaded_at: '2026-12-27T12:12:38.352Z'
+                uploaded_at: '2026-12-27T12:37:31.058Z'
                 upload_by: null
                 overdue: false
                 confirmation: null
@@ -1383,7 +1388,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 224, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 216, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/release:
     post:
@@ -1418,7 +1423,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 228, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 221, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1464,7 +1469,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 216
+                index: 210
                 file: 5
                 window: ''
                 text: ''
@@ -1517,7 +1522,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 159
+                index: 154
                 file: 3
                 window: ''
                 text: ''
@@ -1565,7 +1570,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 202
+                index: 199
                 file: 4
                 window: ''
                 text: ''
@@ -1616,7 +1621,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 144, file: 3, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 140, file: 3, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1661,7 +1666,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 150
+                index: 146
                 file: 3
                 window: ''
                 text: ''
@@ -1710,7 +1715,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 163
+                index: 158
                 file: 3
                 window: ''
                 text: ''
@@ -1811,7 +1816,7 @@ paths:
                 v: 1
                 returns:
                 - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: Untimely Return, side: debit, amount: 12345, settled: '2026-12-28',
-                  time: '2026-12-27T12:12:38.764Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
+                  time: '2026-12-27T12:37:31.198Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
                   fault: unknown_trace, why: no payment of this routing number has that trace number, advice: 'if your bank''s return was correct,
                     contest the dishonor within two banking days with ''shardgate returns contest''. Otherwise, book it manually'}
                 next: 0
@@ -1851,7 +1856,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Item'}
               example: {item: 1, kind: return, state: matched, transfer: T0000001, code: R03, reason: No Account/Unable to Locate Account, side: credit,
-                amount: 101, settled: '2026-12-27', time: '2026-12-27T12:12:38.603Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
+                amount: 101, settled: '2026-12-27', time: '2026-12-27T12:37:31.153Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
                 v: 1, inbound_name: RET1.ach, records: read, account: '******', name: GOLDIE LOCKS, individual_id: T0000001, rdfi: 091000019,
                 account_type: checking, information: ''}
         default: {$ref: '#/components/responses/Problem'}
@@ -1999,7 +2004,7 @@ paths:
                 v: 1
                 changes:
                 - {item: 3, kind: change, state: matched, transfer: T0000006, code: C01, reason: Incorrect DFI Account Number, side: credit, amount: 0,
-                  settled: '2026-12-27', time: '2026-12-27T12:12:38.603Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
+                  settled: '2026-12-27', time: '2026-12-27T12:37:31.153Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -2040,7 +2045,7 @@ paths:
                 v: 1
                 exceptions:
                 - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: Untimely Return, side: debit, amount: 12345, settled: '2026-12-28',
-                  time: '2026-12-27T12:12:38.764Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
+                  time: '2026-12-27T12:37:31.198Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
                   fault: unknown_trace, why: no payment of this routing number has that trace number, advice: 'if your bank''s return was correct,
                     contest the dishonor within two banking days with ''shardgate returns contest''. Otherwise, book it manually'}
                 next: 0
@@ -2081,7 +2086,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 104, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 100, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2122,7 +2127,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 100, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 96, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2165,8 +2170,8 @@ paths:
               example:
                 v: 1
                 inbound:
-                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 14181769f407abc2738592fd0c4ed853e870959686f4e695567ee2d44cd22f26,
-                  changed_at: null, begun_at: '2026-12-27T12:12:39.030Z', ended_at: '2026-12-27T12:12:39.138Z', removed_at: null, lines: 20, items: 8,
+                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 6e801177c9a189d3f4f4de5a7c853a6a1489f1203db52004805253bfe7f940d0,
+                  changed_at: null, begun_at: '2026-12-27T12:37:31.304Z', ended_at: '2026-12-27T12:37:31.323Z', removed_at: null, lines: 20, items: 8,
                   odd: 0, same_as: null, by: user/admin, reason: ''}
                 next: 1
                 more: false
@@ -2192,7 +2197,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612271212A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
+            example: "101 123000000 1230000002612271237A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
               \                 1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001      \
               \ GOLDIE LOCKS            1091000017700001\n"
       responses:
@@ -2201,8 +2206,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: ad5f9187e65238761e16f7114536dbcd131e6e06e9c611b290a9fe3d9c69911d,
-                changed_at: null, begun_at: '2026-12-27T12:12:38.531Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
+              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 40b8fed4ee173af543fa5b8f60f8f51c2c64138c29be664ddbac37c22b111d62,
+                changed_at: null, begun_at: '2026-12-27T12:37:31.139Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
                 by: user/admin, reason: '', v: 1}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
@@ -2238,8 +2243,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: ad5f9187e65238761e16f7114536dbcd131e6e06e9c611b290a9fe3d9c69911d,
-                changed_at: null, begun_at: '2026-12-27T12:12:38.531Z', ended_at: '2026-12-27T12:12:38.603Z', removed_at: null, lines: 20, items: 3,
+              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 40b8fed4ee173af543fa5b8f60f8f51c2c64138c29be664ddbac37c22b111d62,
+                changed_at: null, begun_at: '2026-12-27T12:37:31.139Z', ended_at: '2026-12-27T12:37:31.153Z', removed_at: null, lines: 20, items: 3,
                 odd: 1, same_as: null, by: user/admin, reason: '', v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/inbound/{aba}/{file}/bytes:
@@ -2275,7 +2280,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612271212A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
+              example: "101 123000000 1230000002612271237A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
                 \                   1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001  \
                 \     GOLDIE LOCKS            1091000017700001\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -2338,7 +2343,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 114, file: 5, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 110, file: 5, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/status:
     get:
@@ -2358,15 +2363,15 @@ paths:
                 answered_by: n1
                 health: degraded
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:27168', client: 'tcp://127.0.0.1:27489', version: 0.3.0,
-                  started: '2026-12-27T12:12:33.991Z', age_ms: 0, identity: 3d6dfd77d84417391be92e596766b9b7, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 73c633b419c8, catalog_version: 7,
-                  catalog: d5b2e3adb8a8, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:24729', client: 'tcp://127.0.0.1:23538', version: 0.3.0,
+                  started: '2026-12-27T12:37:27.768Z', age_ms: 0, identity: 100e9652f14bca718d84310a047aa922, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 80e40f9e98e1, catalog_version: 7,
+                  catalog: b3ade66473d1, differs: ''}
                 shards: {total: 2, without_leader: 0}
                 uploads: {files: 0, sent_bytes: 0, size_bytes: 0}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 attention:
-                - {kind: pace, subject: n1, text: 'a loop turn on lane 0 used 34 ms of CPU in the last two minutes, which delayed every shard
+                - {kind: pace, subject: n1, text: 'a loop turn on lane 0 used 31 ms of CPU in the last two minutes, which delayed every shard
                     on that lane. See ''shardgate nodes show n1''', count: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/doctor:
@@ -2426,7 +2431,7 @@ paths:
                 events:
                 - cursor: 1
                   index: 3
-                  time: '2026-12-27T12:12:36.188Z'
+                  time: '2026-12-27T12:37:29.902Z'
                   kind: level.changed
                   subject: '123000000'
                   text: upgraded to format version 3
@@ -2467,7 +2472,7 @@ paths:
 
                 event: transfer.returned
 
-                data: {"cursor":38,"index":71,"time":"2026-12-27T12:12:38.603Z","kind":"transfer.returned","subject":"T0000001","text":"the credit
+                data: {"cursor":38,"index":70,"time":"2026-12-27T12:37:31.153Z","kind":"transfer.returned","subject":"T0000001","text":"the credit
                 of $1.01 was returned with R03 (No Account/Unable to Locate Account), settled on 2026-12-27; item 1","fields":{"code":"R03","reason":"No
                 Account/Unable to Locate Account","side":"credit","amount":101,"settled":"2026-12-27","item":1,"inbound":1},"status":"returned","transfer_id":"T0000001","trace_number":"123000000000001","routing_number":"123000000"}
 
@@ -2572,7 +2577,7 @@ paths:
 
                 # TYPE shardgate_build_info gauge
 
-                shardgate_build_info{version="0.3.0",build="73c633b419c8",level="3"} 1
+                shardgate_build_info{version="0.3.0",build="80e40f9e98e1",level="3"} 1
 
                 '
         default: {$ref: '#/components/responses/Problem'}
@@ -2613,7 +2618,7 @@ paths:
                 v: 1
                 answered_by: n1
                 shards:
-                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 239, applied_index: 239, pending_entries: 3, pending_debit_cents: 0,
+                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 232, applied_index: 232, pending_entries: 3, pending_debit_cents: 0,
                   pending_credit_cents: 12641, held_entries: 2, state: ok, why: '', next_close: null}
                 elsewhere: ['123000013']
                 next: 123000000
@@ -2647,14 +2652,14 @@ paths:
                 routing_number: '123000000'
                 leader: n1
                 term: 2
-                commit_index: 227
+                commit_index: 219
                 replicas:
-                - {node: n1, role: leader, match_index: 227, lag: 0, state: ok, term: 2, last_index: 227, commit_index: 227, applied_index: 227,
+                - {node: n1, role: leader, match_index: 219, lag: 0, state: ok, term: 2, last_index: 219, commit_index: 219, applied_index: 219,
                   lane: 0}
                 next_window: null
                 uploads:
-                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T13:12:48.020Z', sent_bytes: 1900, size_bytes: 1900}
-                applied_index: 227
+                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T13:37:35.911Z', sent_bytes: 1900, size_bytes: 1900}
+                applied_index: 219
                 pending: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 totals:
@@ -2663,7 +2668,7 @@ paths:
                   cancelled: {entries: 5, debit_cents: 0, credit_cents: 591}
                 overdue: []
                 holds:
-                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T12:12:47.742Z', until: '2026-12-27T16:12:47.742Z'}
+                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T12:37:35.821Z', until: '2026-12-27T16:37:35.821Z'}
                 endpoint_class: full
                 endpoint_class_since: null
                 endpoint_class_why: ''
@@ -2671,7 +2676,7 @@ paths:
                 settings_version: 7
                 level: 3
                 retention_days: 2557
-                kept_since: '2026-12-27T12:12:38.239Z'
+                kept_since: '2026-12-27T12:37:31.034Z'
                 removed_files: 0
                 node: n1
                 zone: UTC
@@ -2681,7 +2686,7 @@ paths:
                     paused its upload. See the holds}
                 waiting_count: 1
                 leader_changes:
-                - {term: 2, time: '2026-12-27T12:12:36.187Z', leader: n1, from: null, cause: startup, text: election after the shard or its nodes
+                - {term: 2, time: '2026-12-27T12:37:29.901Z', leader: n1, from: null, cause: startup, text: election after the shard or its nodes
                     started}
         default: {$ref: '#/components/responses/Problem'}
     post:
@@ -2813,7 +2818,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 206, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 201, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/shards/{aba}/release:
     post:
@@ -2844,7 +2849,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 235, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 228, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -3265,7 +3270,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ReplicaRebuild'}
-              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 78}
+              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 22}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations:
     get:
@@ -3282,7 +3287,7 @@ paths:
               example:
                 v: 1
                 operations:
-                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T12:13:20.450Z',
+                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T12:37:47.959Z',
                   ended: null, groups: 2, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: 0 of 2 Raft groups are
                     ready to add the node, by: user/admin, reason: asked for by treasury}
         default: {$ref: '#/components/responses/Problem'}
@@ -3304,7 +3309,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Operation'}
-              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T12:13:15.077Z',
+              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T12:37:44.184Z',
                 ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: waiting for a report from
                   the shard's leader, by: user/admin, reason: asked for by treasury, v: 1}
         default: {$ref: '#/components/responses/Problem'}
@@ -3435,10 +3440,10 @@ paths:
                 answered_by: n1
                 sees_all: true
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:27168', client: 'tcp://127.0.0.1:27489', version: 0.3.0,
-                  started: '2026-12-27T12:12:33.991Z', age_ms: 0, identity: 3d6dfd77d84417391be92e596766b9b7, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 73c633b419c8, catalog_version: 7,
-                  catalog: d5b2e3adb8a8, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:24729', client: 'tcp://127.0.0.1:23538', version: 0.3.0,
+                  started: '2026-12-27T12:37:27.768Z', age_ms: 0, identity: 100e9652f14bca718d84310a047aa922, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 80e40f9e98e1, catalog_version: 7,
+                  catalog: b3ade66473d1, differs: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node:
     get:
@@ -3458,12 +3463,12 @@ paths:
                 leaders: 1
                 replicas: 1
                 stopped: 0
-                peer: tcp://127.0.0.1:27168
-                client: tcp://127.0.0.1:27489
+                peer: tcp://127.0.0.1:24729
+                client: tcp://127.0.0.1:23538
                 version: 0.3.0
-                started: '2026-12-27T12:12:33.991Z'
+                started: '2026-12-27T12:37:27.768Z'
                 age_ms: 0
-                identity: 3d6dfd77d84417391be92e596766b9b7
+                identity: 100e9652f14bca718d84310a047aa922
                 drained: false
                 id: 1
                 zone: ''
@@ -3473,21 +3478,21 @@ paths:
                 behind_ms: null
                 level_min: 1
                 level_max: 3
-                build: 73c633b419c8
+                build: 80e40f9e98e1
                 catalog_version: 7
-                catalog: d5b2e3adb8a8
+                catalog: b3ade66473d1
                 differs: ''
                 v: 1
                 cluster: test
                 lanes: 1
                 own_lanes: []
                 pace:
-                - {lane: 0, what: loop turn, since: start, count: 4824, p50_us: 55, p99_us: 77823, max_us: 119101, cpu_p99_us: 27647, cpu_max_us: 34850}
+                - {lane: 0, what: loop turn, since: start, count: 4965, p50_us: 33, p99_us: 29695, max_us: 34978, cpu_p99_us: 27647, cpu_max_us: 31698}
                 journals:
-                - {lane: 0, records: 425, bytes: 1671168, flushes: 408, waiting: 0, size_bytes: 4194304}
+                - {lane: 0, records: 420, bytes: 3338240, flushes: 407, waiting: 0, size_bytes: 4194304}
                 clock_ahead_ms: 0
                 disks:
-                - {lane: 0, free_bytes: 68719108096}
+                - {lane: 0, free_bytes: 68719112192}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node/log:
     get:
@@ -3505,7 +3510,7 @@ paths:
                 v: 1
                 cluster: test
                 node: n1
-                lines: ['2026-12-27T12:12:34.013Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
+                lines: ['2026-12-27T12:37:27.773Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
         default: {$ref: '#/components/responses/Problem'}
   /v1/nodes/{node}:
     post:
@@ -3586,7 +3591,7 @@ paths:
                 v: 1
                 applied: false
                 version: 38
-                changes: ['~ node n4, at uv://127.0.0.1:28688, for clients at tcp://127.0.0.1:28355']
+                changes: ['~ node n4, at uv://127.0.0.1:25964, for clients at tcp://127.0.0.1:26025']
                 warnings: []
                 shards: []
                 operation: op-38
@@ -3628,11 +3633,11 @@ paths:
               example:
                 v: 1
                 applied: false
-                version: 41
-                changes: ['~ node n4, at uv://127.0.0.1:28688, for clients at tcp://127.0.0.1:28355']
+                version: 40
+                changes: ['~ node n4, at uv://127.0.0.1:25964, for clients at tcp://127.0.0.1:26025']
                 warnings: []
                 shards: []
-                operation: op-41
+                operation: op-40
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -3787,7 +3792,7 @@ paths:
                 finalized_by_itself: null
                 waits_for: ''
                 nodes:
-                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T12:12:33.991Z', files_missing: 0, shards: ''}
+                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T12:37:27.768Z', files_missing: 0, shards: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/upgrade/finalize:
     post:
@@ -3928,7 +3933,7 @@ paths:
               example:
                 v: 1
                 versions:
-                - {version: 8, time: '2026-12-27T12:13:03.528Z', by: user/admin, objects: 1, changed: calendar weekdays}
+                - {version: 8, time: '2026-12-27T12:37:40.066Z', by: user/admin, objects: 1, changed: calendar weekdays}
         default: {$ref: '#/components/responses/Problem'}
   /v1/config/versions/{version}:
     get:
@@ -4056,8 +4061,8 @@ paths:
                 answered_by: n1
                 endpoints:
                 - {name: bank-123000000, kind: directory, shards: 1, drop_dir: bank/123000000/inbox, staging_dir: bank/123000000/staging, node: n1,
-                  class: full, class_since: '2026-12-27T12:12:36.221Z', why: '', reachable: true, reachable_since: '2026-12-27T12:12:36.208Z',
-                  probed_at: '2026-12-27T12:12:47.711Z', free_bytes: 78807224320, key: null, key_until: null, requests: 266, p50_us: 21503, p99_us: 86015,
+                  class: full, class_since: '2026-12-27T12:37:29.908Z', why: '', reachable: true, reachable_since: '2026-12-27T12:37:29.906Z',
+                  probed_at: '2026-12-27T12:37:29.908Z', free_bytes: 78676049920, key: null, key_until: null, requests: 215, p50_us: 6911, p99_us: 23477,
                   trial: null, last_failure_at: null, last_failure: ''}
                 next: 2
                 more: false
@@ -4088,12 +4093,12 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T12:12:36.221Z', why: '', reachable: true, reachable_since: '2026-12-27T12:13:00.972Z',
-                  probed_at: '2026-12-27T12:13:00.718Z', free_bytes: 78806224896, key: null, key_until: null, requests: 290, p50_us: 19455, p99_us: 86015,
-                  trial: null, last_failure_at: '2026-12-27T12:13:00.953Z', last_failure: a directory endpoint has no host keys. Only SFTP endpoints
+                - {node: n1, class: full, class_since: '2026-12-27T12:37:29.908Z', why: '', reachable: false, reachable_since: '2026-12-27T12:37:39.596Z',
+                  probed_at: '2026-12-27T12:37:39.586Z', free_bytes: 78674870272, key: null, key_until: null, requests: 217, p50_us: 6911, p99_us: 23477,
+                  trial: null, last_failure_at: '2026-12-27T12:37:39.596Z', last_failure: a directory endpoint has no host keys. Only SFTP endpoints
                     have them}
                 failures:
-                - {node: n1, time: '2026-12-27T12:13:00.953Z', request: keys, text: a directory endpoint has no host keys. Only SFTP endpoints
+                - {node: n1, time: '2026-12-27T12:37:39.596Z', request: keys, text: a directory endpoint has no host keys. Only SFTP endpoints
                     have them}
         default: {$ref: '#/components/responses/Problem'}
   /v1/endpoints/{endpoint}/probe:
@@ -4130,8 +4135,8 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T12:12:36.221Z', why: '', reachable: true, reachable_since: '2026-12-27T12:12:36.208Z',
-                  probed_at: '2026-12-27T12:13:00.718Z', free_bytes: 78806224896, key: null, key_until: null, requests: 284, p50_us: 20479, p99_us: 86015,
+                - {node: n1, class: full, class_since: '2026-12-27T12:37:29.908Z', why: '', reachable: true, reachable_since: '2026-12-27T12:37:29.906Z',
+                  probed_at: '2026-12-27T12:37:39.586Z', free_bytes: 78674870272, key: null, key_until: null, requests: 216, p50_us: 6911, p99_us: 23477,
                   trial: null, last_failure_at: null, last_failure: ''}
                 failures: []
         default: {$ref: '#/components/responses/Problem'}
@@ -4200,9 +4205,9 @@ paths:
                   cursor: 115
                   behind: 0
                   taken: 111
-                  taken_at: '2026-12-27T12:12:48.532Z'
+                  taken_at: '2026-12-27T12:37:36.088Z'
                   failing_since: null
-                  url: http://127.0.0.1:37307/events
+                  url: http://127.0.0.1:38861/events
                   kinds: []
                   form: events
                   why: ''
@@ -4245,7 +4250,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 241, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 233, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/users:
     get:
@@ -4292,7 +4297,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: f3a64a716d25, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: 1ab2414bd80e, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postUsersName
@@ -4460,7 +4465,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: 9bc067410960, owner: service/payroll, expires: '2027-03-27', expired: false}
+                - {id: 9f02c150cfe8, owner: service/payroll, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postServicesName
@@ -4598,7 +4603,7 @@ paths:
               example:
                 v: 1
                 tokens:
-                - {id: f3a64a716d25, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: 1ab2414bd80e, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
   /v1/tokens/{token}:
     delete:
@@ -4622,7 +4627,7 @@ paths:
                 v: 1
                 applied: true
                 version: 15
-                changes: ['- token f3a64a716d25']
+                changes: ['- token 1ab2414bd80e']
                 warnings: []
                 shards: []
         '202':
@@ -4646,12 +4651,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: cf0a18d4
+                - id: b7b5a2a2
                   verb: users add
-                  state: rejected
+                  state: approved
                   by: user/admin
-                  made: '2026-12-27T12:13:11.399Z'
-                  expires: '2026-12-28T12:13:11.399Z'
+                  made: '2026-12-27T12:37:43.363Z'
+                  expires: '2026-12-28T12:37:43.363Z'
                   decided_by: user/bob
                   role: admin
                   changes: [+ user user/carol]
@@ -4677,12 +4682,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 123000000-253
+                - id: 123000000-245
                   verb: transfers release
                   state: rejected
                   by: user/admin
-                  made: '2026-12-27T12:13:11.165Z'
-                  expires: '2026-12-28T12:13:11.165Z'
+                  made: '2026-12-27T12:37:42.983Z'
+                  expires: '2026-12-28T12:37:42.983Z'
                   decided_by: user/bob
                   role: release
                   changes: ['payment T0000024: asked for by treasury']
@@ -4706,12 +4711,12 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Proposal'}
               example:
-                id: 123000000-253
+                id: 123000000-245
                 verb: transfers release
                 state: open
                 by: user/admin
-                made: '2026-12-27T12:13:11.165Z'
-                expires: '2026-12-28T12:13:11.165Z'
+                made: '2026-12-27T12:37:42.983Z'
+                expires: '2026-12-28T12:37:42.983Z'
                 decided_by: ''
                 role: release
                 changes: ['payment T0000024: asked for by treasury']
@@ -4743,7 +4748,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 260, file: 0, window: '', text: '', verb: transfers release}
+              example: {v: 1, outcome: done, index: 252, file: 0, window: '', text: '', verb: transfers release}
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}/reject:
     post:
@@ -4771,7 +4776,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 256, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 248, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/audit:
     get:
@@ -4819,7 +4824,7 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 192, time: '2026-12-27T12:12:53.735Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
+                - {number: 194, time: '2026-12-27T12:37:37.359Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
                   routing_number: '123000000', subject: id=T0000023, reason: '', arguments: c7311b04679c3b1550e4cc493265bc1aae0a3bbcbfe0dd4fd93babe2a7c58ea0,
                   outcome: done, text: ''}
                 next: 1
@@ -4856,10 +4861,10 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 1, time: '2026-12-27T12:12:34.390Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
-                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: 7d53a9857ee67d4d, sequence: 1,
-                  act: 0, chain: 6ded076feac710e3c62e9331edae2aa2e3fb4fc79a3e1aaef7e894ed025d879b, record: 080110fda6a5ade8cff9be4d180122026e3128d6f1aabbab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
-                next: 193
+                - {number: 1, time: '2026-12-27T12:37:27.920Z', kind: act, node: n2, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
+                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: f3aa1aa34babf7f2, sequence: 1,
+                  act: 0, chain: 8acb41c92f0a358950a958fa07a83d79cbf31d002d9ec2f50dac1e4c2f450813, record: 080110f3d5ea98bae9eafbf201180122026e3228f08586bcab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
+                next: 195
                 more: false
         default: {$ref: '#/components/responses/Problem'}
   /v1/keys:
@@ -4878,7 +4883,7 @@ paths:
                 v: 1
                 answered_by: n1
                 keys:
-                - {key: 1, state: retired, created: '2026-12-27T12:12:34.731Z', retired: '2026-12-27T12:13:07.971Z'}
+                - {key: 1, state: retired, created: '2026-12-27T12:37:28.319Z', retired: '2026-12-27T12:37:41.501Z'}
                 nodes:
                 - {node: n1, has: the key in use, done: true, left: 0}
         default: {$ref: '#/components/responses/Problem'}
@@ -4975,7 +4980,7 @@ paths:
               example:
                 v: 1
                 checked:
-                - {routing_number: '123000000', what: entries of the log, count: 239, ok: true, text: ''}
+                - {routing_number: '123000000', what: entries of the log, count: 231, ok: true, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/hash/{aba}:
     get:
@@ -4995,7 +5000,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Hash'}
-              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 239, applied_term: 2, digest: f251a12519bf4763501a59fe0158bd86d55b2aa227a6ed349e7f97487afbd6a1}
+              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 231, applied_term: 2, digest: 11dda123d1cc7a8f5d2b65f22c21a657b2355db9d6ffc8f1b3c0880c732dddbb}
         default: {$ref: '#/components/responses/Problem'}
   /v1/log/{aba}:
     get:
@@ -5033,10 +5038,10 @@ paths:
               example:
                 v: 1
                 first: 1
-                last: 239
+                last: 231
                 entries:
                 - {index: 1, term: 1, type: change, bytes: 48}
-                next: 240
+                next: 232
                 more: false
         default: {$ref: '#/components/responses/Problem'}
   /v1:
@@ -5091,17 +5096,16 @@ webhooks:
               type: events
               routing_number: '123000000'
               events:
-              - cursor: 38
-                index: 71
-                time: '2026-12-27T12:12:38.603Z'
-                kind: transfer.returned
+              - cursor: 54
+                index: 96
+                time: '2026-12-27T12:37:31.399Z'
+                kind: receiver.allowed
                 subject: T0000001
-                text: the credit of $1.01 was returned with R03 (No Account/Unable to Locate Account), settled on 2026-12-27; item 1
-                fields: {code: R03, reason: No Account/Unable to Locate Account, side: credit, amount: 101, settled: '2026-12-27', item: 1, inbound: 1}
-                status: returned
+                text: 'the receiver''s account was unblocked by user/admin: asked for by treasury'
+                fields: {item: 1, reason: asked for by treasury, by: user/admin}
                 transfer_id: T0000001
                 trace_number: '123000000000001'
-                id: 123000000-38
+                id: 123000000-54
       responses:
         2XX: {description: The receiver has taken the request. After any other answer it is sent again.}
   screening:
@@ -5137,7 +5141,7 @@ webhooks:
               type: screening
               routing_number: '123000013'
               transfers:
-              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T12:12:37.244Z',
+              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T12:37:30.689Z',
                 originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '7000012',
                 amount: 112, name: Goldie Locks, individual_id: T0000012, held_index: 8, held_why: the screening service has not answered yet}
       responses:
@@ -5204,7 +5208,7 @@ webhooks:
                     batchControl: {id: '', serviceClassCode: 200, entryAddendaCount: 2, entryHash: 12300000, totalDebit: 0, totalCredit: 101,
                       companyIdentification: '1234567890', ODFIIdentification: 09100001, batchNumber: 1}
                   IATBatches: null
-                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '1212',
+                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '1237',
                     fileIDModifier: A, immediateDestinationName: FABLE BANK, immediateOriginName: ACME ANVILS, referenceCode: ''}
                   fileControl: {id: '', batchCount: 4, blockCount: 2, entryAddendaCount: 8, entryHash: 49200000, totalDebit: 0, totalCredit: 102}
                 returns:
@@ -7636,7 +7640,7 @@ components:
         cause:
           type: string
           enum: [unknown, startup, timeout, disconnected, handover, shutdown, drained, operator, pinned, preferred, spread, lane, slow, clock,
-            key, endpoint]
+            key, endpoint, space]
           description: Why it changed. Only the previous leader knows every reason for a transfer, and other replicas may say `handover`.
         text: {type: string, description: The cause in words.}
     NextCutoff:
