@@ -152,7 +152,9 @@ static enum sg_err unseal(struct kv *kv, enum kv_table table, struct span key, s
                           struct span *value)
 {
     if (stored.n < KV_CHECKSUM_SIZE) {
-        return kv_corrupt(kv, table, key, stored.n == 0 ? "damaged key or pointer" : "too short");
+        return kv_corrupt(kv, table, key,
+                          stored.n == 0 ? "the record has a damaged key or pointer"
+                                        : "the record is too short to contain its checksum");
     }
     struct span content = span_of(stored.p, stored.n - KV_CHECKSUM_SIZE);
     bool *is_checked = kv->ops->checked == NULL ? NULL : kv->ops->checked(kv->impl);
@@ -176,7 +178,7 @@ static enum sg_err read_result(struct kv *kv, enum kv_table table, struct span k
         return err;
     }
     atomic_store(&kv->broken, true);
-    return kv_corrupt(kv, table, key, "damaged store page");
+    return kv_corrupt(kv, table, key, "the record is on a damaged store page");
 }
 
 enum sg_err kv_get(struct kv *kv, struct kv_txn *txn, enum kv_table table, struct span key,

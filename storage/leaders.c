@@ -70,7 +70,8 @@ enum sg_err leaders_read(struct kv *kv, struct kv_txn *txn, uint64_t group, stru
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n % CHANGE_SIZE != 0) {
-        return kv_corrupt(kv, KV_META, key_of(group, key), "the leader history has the wrong size");
+        return kv_corrupt(kv, KV_META, key_of(group, key),
+                          "the stored history of the shard's leaders is damaged: it has the wrong size");
     }
     for (size_t at = 0; at < value.n; at += CHANGE_SIZE) {
         const uint8_t *p = value.p + at;

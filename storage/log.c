@@ -69,7 +69,7 @@ static enum sg_err check_follows(struct kv *kv, struct kv_txn *txn, uint64_t gro
     if (err == SG_OK && index != bounds.last + 1) {
         uint8_t key[ENTRY_KEY_SIZE];
         return kv_corrupt(kv, KV_LOG, entry_key(key, group, bounds.last + 1),
-                          "the log has a gap before the appended entries");
+                          "the Raft log is damaged: it has a gap before the appended entries");
     }
     return err;
 }
@@ -166,7 +166,7 @@ enum sg_err log_get(struct kv *kv, struct kv_txn *txn, uint64_t group, uint64_t 
         return err;
     }
     if (value.n < ENTRY_HEAD_SIZE) {
-        return kv_corrupt(kv, KV_LOG, key, "the log entry is too short");
+        return kv_corrupt(kv, KV_LOG, key, "the stored Raft log entry is damaged: it is too short");
     }
     out->index = index;
     out->term = be64_get(value.p);
@@ -183,7 +183,7 @@ static enum sg_err old_index(struct kv *kv, struct kv_txn *txn, uint64_t group, 
     struct span value = SPAN_NONE;
     enum sg_err err = kv_get(kv, txn, KV_META, key, &value);
     if (err == SG_OK && value.n != 8) {
-        return kv_corrupt(kv, KV_META, key, "the index has the wrong size");
+        return kv_corrupt(kv, KV_META, key, "a stored Raft log index is damaged: it has the wrong size");
     }
     *index = err == SG_OK ? be64_get(value.p) : 0;
     return err == SG_NOTFOUND ? SG_OK : err;
@@ -205,7 +205,7 @@ static enum sg_err end_index(struct kv *kv, struct kv_txn *txn, uint64_t group, 
     }
     enum sg_err err = kv_next(&c);
     if (err == SG_OK && c.key.n != ENTRY_KEY_SIZE) {
-        err = kv_corrupt(kv, KV_LOG, c.key, "invalid log entry key");
+        err = kv_corrupt(kv, KV_LOG, c.key, "the key of a stored Raft log entry is damaged");
     } else if (err == SG_OK) {
         *index = be64_get(c.key.p + 8);
         CHECK(*index > 0); /* As it was when it was put; its checksum is right. */
@@ -242,7 +242,9 @@ static enum sg_err check_never_stored(struct kv *kv, struct kv_txn *txn, uint64_
     if (err == SG_NOTFOUND) {
         err = log_mark_get(kv, txn, group, &mark);
     }
-    return err == SG_OK ? kv_corrupt(kv, KV_META, key, "missing although the log exists") : err;
+    return err == SG_OK ? kv_corrupt(kv, KV_META, key,
+                                     "the Raft term and vote record is missing although the log exists")
+                        : err;
 }
 
 enum sg_err log_hard_state_get(struct kv *kv, struct kv_txn *txn, uint64_t group, struct log_hard_state *out)
@@ -255,7 +257,8 @@ enum sg_err log_hard_state_get(struct kv *kv, struct kv_txn *txn, uint64_t group
         return err == SG_NOTFOUND ? check_never_stored(kv, txn, group, key) : err;
     }
     if (value.n != HARD_STATE_SIZE) {
-        return kv_corrupt(kv, KV_META, key, "the term and vote record has the wrong size");
+        return kv_corrupt(kv, KV_META, key,
+                          "the Raft term and vote record is damaged: it has the wrong size");
     }
     *out = (struct log_hard_state){.term = be64_get(value.p), .voted_for = be64_get(value.p + 8)};
     return SG_OK;
@@ -352,7 +355,8 @@ enum sg_err log_mark_get(struct kv *kv, struct kv_txn *txn, uint64_t group, stru
         return err;
     }
     if (value.n < MARK_HEAD_SIZE) {
-        return kv_corrupt(kv, KV_META, key, "the snapshot point is too short");
+        return kv_corrupt(kv, KV_META, key,
+                          "the stored position of the last snapshot is damaged: it is too short");
     }
     out->index = be64_get(value.p);
     out->term = be64_get(value.p + 8);
@@ -442,7 +446,8 @@ enum sg_err log_distrust_get(struct kv *kv, struct kv_txn *txn, uint64_t group, 
         return err;
     }
     if (value.n < 8) {
-        return kv_corrupt(kv, KV_META, key, "the rebuild marker is too short");
+        return kv_corrupt(kv, KV_META, key,
+                          "the stored marker of a replica rebuild is damaged: it is too short");
     }
     *applied = be64_get(value.p);
     *why = span_of(value.p + 8, value.n - 8);
@@ -477,7 +482,8 @@ enum sg_err log_loss_get(struct kv *kv, struct kv_txn *txn, uint64_t group, stru
         return err;
     }
     if (value.n < LOSS_HEAD_SIZE) {
-        return kv_corrupt(kv, KV_META, key, "the data loss marker is too short");
+        return kv_corrupt(kv, KV_META, key,
+                          "the stored marker of lost Raft log entries is damaged: it is too short");
     }
     *out = (struct log_loss){be64_get(value.p), be64_get(value.p + 8),
                              span_of(value.p + LOSS_HEAD_SIZE, value.n - LOSS_HEAD_SIZE)};
@@ -584,7 +590,8 @@ enum sg_err log_verify(struct kv *kv, struct kv_txn *txn, uint64_t group)
     while ((err = kv_next(&c)) == SG_OK) {
         uint64_t index = c.key.n == ENTRY_KEY_SIZE ? be64_get(c.key.p + 8) : 0;
         if (index == 0 || (next != 0 && index != next)) {
-            err = kv_corrupt(kv, KV_LOG, c.key, "an entry is missing before this one");
+            err =
+                kv_corrupt(kv, KV_LOG, c.key, "the Raft log is damaged: an entry is missing before this one");
             break;
         }
         next = index + 1;
@@ -600,7 +607,7 @@ enum sg_err log_groups(struct kv *kv, struct kv_txn *txn, struct bytes *out)
     enum sg_err err;
     while ((err = kv_next(&c)) == SG_OK || (err == SG_CORRUPT && c.key.n > 0)) {
         if (c.key.n != META_KEY_SIZE) {
-            err = kv_corrupt(kv, KV_META, c.key, "invalid group key");
+            err = kv_corrupt(kv, KV_META, c.key, "the stored key of a shard's Raft metadata is damaged");
             break;
         }
         uint64_t group = be64_get(c.key.p + 1);

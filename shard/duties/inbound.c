@@ -324,8 +324,8 @@ static void look_at_rows(struct inbound *k)
             errand_fail(x, row.number,
                         row.dir.n == 0
                             ? "the file is incomplete. Load it again with 'shardgate inbound put ABA FILE'"
-                            : "the download did not finish within an hour. It starts again when the bank has "
-                              "the file available");
+                            : "the download did not finish within an hour. It starts again automatically "
+                              "when the bank has the file available");
         }
     }
     arena_release(&a);

@@ -88,7 +88,9 @@ void errand_end(struct inbound_errand *x, const char *why, uint64_t next_ms)
     }
     if (*failures == UPLOAD_ALERT_TRIES) { /* What nobody can read may be returns. */
         char text[BANK_TEXT_SIZE + 96];
-        (void)snprintf(text, sizeof text, "cannot download or remove inbound files at the bank: %s", why);
+        (void)snprintf(text, sizeof text,
+                       "cannot download or remove inbound files at the bank: %s. The leader keeps trying",
+                       why);
         duty_alert(k->env, 0, text);
     }
     errand_leave(x, next_ms);

@@ -10,7 +10,8 @@ CHECK_STATIC(BANK_PART_MAX_BYTES % INBOUND_PIECE_BYTES == 0, "a part is whole pi
 
 #define CONTROL_CHARS 55 /* Of a file control record, before the blanks at its end. */
 
-#define CHANGED "the bank changed the file during the download. It is downloaded again when it stops changing"
+#define CHANGED \
+    "the bank changed the file during the download. The leader downloads it again when it stops changing"
 
 enum sg_err inbound_pack(const struct duty_env *e, struct command *c, struct bytes *out)
 {

@@ -44,7 +44,7 @@ bool file_try(struct file_try *t, const struct ach_entry *entries, size_t count)
     enum sg_err err =
         ach_build_slim(t->settings, &t->header, entries, count, t->source, &t->file, &t->totals);
     if (err == SG_INVALID || err == SG_TOOBIG) {
-        return fail(t, "building the file", sg_err_text(err));
+        return fail(t, "the file cannot be built", sg_err_text(err));
     }
     t->err = err;
     if (err != SG_OK) {
@@ -52,14 +52,14 @@ bool file_try(struct file_try *t, const struct ach_entry *entries, size_t count)
     }
     err = ach_verify(span_bytes(&t->file), verify_leave_of(t->settings), &found, why, sizeof why);
     if (err != SG_OK) {
-        return fail(t, "reading the built file back", why);
+        return fail(t, "the built file failed verification", why);
     }
     if (!ach_totals_eq(&found, &t->totals)) {
-        return fail(t, "reading the built file back",
-                    "the parser's totals differ from the builder's. This is a bug; please report it");
+        return fail(t, "the built file failed verification",
+                    "its totals changed when it was read back. This is a bug; please report it");
     }
     return is_in_balance(t, &found, entries, count) ||
-           fail(t, "reading the built file back",
+           fail(t, "the built file failed verification",
                 "the file's totals do not match its payments. This is a bug; please report it");
 }
 

@@ -274,13 +274,15 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
         (notes & NOTE_PAYROLL_MISSING) != 0
             ? "Nacha requires the description PAYROLL, in upper case, on PPD credits for wages"
             : "",
-        (notes & NOTE_PAYROLL_MISUSED) != 0 ? "the description PAYROLL is for credits, and this is a debit"
-                                            : "",
+        (notes & NOTE_PAYROLL_MISUSED) != 0
+            ? "the description PAYROLL is for credits, and this is a debit. Check the description"
+            : "",
         (notes & NOTE_PURCHASE_MISSING) != 0
             ? "Nacha requires the description PURCHASE on debits for online purchases of goods"
             : "",
-        (notes & NOTE_PURCHASE_MISUSED) != 0 ? "the description PURCHASE is for debits, and this is a credit"
-                                             : "",
+        (notes & NOTE_PURCHASE_MISUSED) != 0
+            ? "the description PURCHASE is for debits, and this is a credit. Check the description"
+            : "",
         (notes & NOTE_OVER_MAX) != 0
             ? "the amount is over limits.same_day_max_cents, so the payment settles on the next banking day"
             : "",

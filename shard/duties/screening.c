@@ -104,8 +104,8 @@ static void on_decided(void *owner, enum sg_err err, const struct command_result
     struct log_scope scope = duty_scope(s->env);
     s->has_failed = false;
     s->refusals++;
-    LOG(SCREENING_RETRY, &scope, "why=%s tries=%u", LOG_TEXT("the screening decisions could not be stored"),
-        s->refusals);
+    LOG(SCREENING_RETRY, &scope, "why=%s tries=%u",
+        LOG_TEXT("the screening decisions could not be stored; the leader will try again"), s->refusals);
     loop_after(s->env->loop, &s->timer, duty_backoff_ms(s->env, s->refusals));
 }
 

@@ -90,7 +90,7 @@ static bool choose_modifier(struct draft *d)
     struct sealing_job *j = d->job;
     enum sg_err err = state_modifier(d->rows, j->creation_day, &d->file.header.modifier);
     if (err != SG_OK) {
-        set_error(j, err, "cannot read the day's file ID modifiers");
+        set_error(j, err, "cannot read which file ID modifiers the day's files have used");
         return false;
     }
     if (FAULT_BUG("modifier-from-clock")) {
@@ -267,7 +267,7 @@ static void find_misfits(struct draft *d)
         encode_quarantine(d, misfits, count);
         d->count = 0;
     } else {
-        set_broken(j, "the file is invalid, and no one payment is the cause", d->file.why);
+        set_broken(j, "the file is invalid, although no single payment is the cause", d->file.why);
     }
 }
 
@@ -408,7 +408,7 @@ static void work_on_window(struct sealing_job *j, struct rows *rows, struct aren
     }
     err = date(&d);
     if (err != SG_OK) {
-        set_error(j, err, "cannot read the last file");
+        set_error(j, err, "cannot read the stored record of the previous file");
         return;
     }
     file_share_init(&d.share, a);
@@ -474,7 +474,7 @@ static bool go_on(struct sealing_job *j, struct rows *rows, struct arena *a)
         err = add_rest(j, rows, a, &draft);
     }
     if (err != SG_OK) {
-        set_error(j, err, "cannot read the file that is being sealed");
+        set_error(j, err, "cannot read the stored record of the file that is being built");
     }
     return true;
 }

@@ -224,7 +224,8 @@ static void retry_later(struct windows *w, const char *what, const char *why)
     LOG(WINDOW_RETRY, &scope, "what=%s why=%s tries=%u", what, LOG_TEXT(why), w->tries);
     if (w->tries == WINDOW_ALERT_TRIES) {
         char text[320];
-        (void)snprintf(text, sizeof text, "cannot close windows at their cutoff: %s", why);
+        (void)snprintf(text, sizeof text, "cannot close windows at their cutoff: %s. The leader keeps trying",
+                       why);
         duty_alert(w->env, 0, text);
     }
     loop_after(w->env->loop, &w->timer, duty_backoff_ms(w->env, w->tries));

@@ -269,7 +269,7 @@ static enum sg_err slice_run(struct slice *s)
     case INSTALL_DONE:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a finished snapshot installation was run again");
+    check_failed(__FILE__, __LINE__, "internal error: a finished snapshot installation was run again");
 }
 
 static enum sg_err install_run(struct writer_job *writer_job, struct kv *kv, struct kv_txn *txn)

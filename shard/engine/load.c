@@ -39,7 +39,7 @@ static enum sg_err load_mark(struct loader *l)
     if (s->mark.index == 0 || s->mark.term == 0 || s->mark.conf_index == 0 ||
         s->mark.conf_index > s->mark.index || s->mark.term > s->hard_state.term ||
         !guard_g11_configuration(s->mark.conf)) {
-        return corrupt(l, "the snapshot metadata is invalid", s->mark.index);
+        return corrupt(l, "this replica is damaged: the snapshot metadata is invalid", s->mark.index);
     }
     return SG_OK;
 }
@@ -53,13 +53,14 @@ static enum sg_err load_bounds(struct loader *l)
     }
     if (s->bounds.first > s->bounds.last) {
         if (s->mark.index == 0 && !s->joins) {
-            return corrupt(l, "the log is empty", 0);
+            return corrupt(l, "this replica is damaged: its Raft log is empty, and it has no snapshot", 0);
         }
         s->bounds = (struct log_bounds){s->mark.index + 1, s->mark.index};
         return SG_OK;
     }
     if (s->bounds.first > s->mark.index + 1 || s->bounds.last < s->mark.index) {
-        return corrupt(l, "there is a gap between the snapshot and the log", s->bounds.first);
+        return corrupt(l, "this replica is damaged: there is a gap between the snapshot and the log",
+                       s->bounds.first);
     }
     return SG_OK;
 }
@@ -116,7 +117,8 @@ static enum sg_err load_applied(struct loader *l)
         char text[256];
         s->distrust = mem_strdup(span_cstr(why, text, sizeof(text)));
         return s->applied < s->mark.index || s->applied > s->bounds.last
-                   ? corrupt(l, "the applied index is outside the log", s->applied)
+                   ? corrupt(l, "this replica is damaged: its last applied entry is not in its Raft log",
+                             s->applied)
                    : SG_OK;
     }
     if (err != SG_NOTFOUND) {
@@ -138,7 +140,8 @@ static enum sg_err load_applied(struct loader *l)
         return err;
     }
     if (row.index < s->mark.index || row.index > s->bounds.last) {
-        return corrupt(l, "the applied index is outside the log", row.index);
+        return corrupt(l, "this replica is damaged: its last applied entry is not in its Raft log",
+                       row.index);
     }
     s->applied = row.index;
     s->digest = row.digest;
@@ -176,22 +179,27 @@ static enum sg_err check_entry(struct loader *l, const struct log_entry *e, uint
 {
     struct group_stored *s = l->s;
     if (e->term == 0 || e->term < last_term || e->term > s->hard_state.term) {
-        return corrupt(l, "a log entry has an invalid term", e->index);
+        return corrupt(l, "this replica is damaged: a Raft log entry has an invalid term", e->index);
     }
     if (e->type != RAFT_COMMAND && e->type != RAFT_BARRIER && e->type != RAFT_CHANGE) {
-        return corrupt(l, "a log entry has an unknown type", e->index);
+        return corrupt(l, "this replica is damaged: a Raft log entry has an unknown type", e->index);
     }
     if (e->type == RAFT_CHANGE && !guard_g11_configuration(e->data)) {
-        return corrupt(l, "a Raft configuration entry cannot be read", e->index);
+        return corrupt(l, "this replica is damaged: a Raft configuration entry cannot be read", e->index);
     }
     if (e->index == 1 && e->type != RAFT_CHANGE) {
-        return corrupt(l, "the first log entry is not a Raft configuration", e->index);
+        return corrupt(l, "this replica is damaged: the first log entry is not a Raft configuration",
+                       e->index);
     }
     if (e->index == s->mark.index && e->term != s->mark.term) {
-        return corrupt(l, "the snapshot's term does not match the log", e->index);
+        return corrupt(l, "this replica is damaged: the snapshot's term does not match the Raft log",
+                       e->index);
     }
     if (e->type == RAFT_CHANGE && e->index > s->mark.conf_index && e->index <= s->mark.index) {
-        return corrupt(l, "the snapshot metadata lacks a configuration change", e->index);
+        return corrupt(l,
+                       "this replica is damaged: the snapshot metadata lacks a membership change that is in "
+                       "the Raft log",
+                       e->index);
     }
     return SG_OK;
 }
@@ -202,7 +210,7 @@ static enum sg_err load_entry(struct loader *l, uint64_t index, struct raft_entr
     struct log_entry e;
     enum sg_err err = log_get(l->kv, l->txn, l->id, index, &e);
     if (err == SG_NOTFOUND) {
-        return corrupt(l, "a log entry is missing", index);
+        return corrupt(l, "this replica is damaged: a Raft log entry is missing", index);
     }
     if (err != SG_OK) {
         return err;
@@ -229,7 +237,8 @@ static enum sg_err load_entries(struct loader *l)
     uint64_t term = 0;
     size_t count = (size_t)(s->bounds.last + 1 - s->bounds.first);
     if (count > UINT32_MAX) {
-        return corrupt(l, "the log is too long", s->bounds.last);
+        return corrupt(l, "this replica is damaged: its Raft log claims more entries than are possible",
+                       s->bounds.last);
     }
     s->entries = raft_malloc((count + 1) * sizeof(*s->entries));
     CHECK(s->entries != NULL);
@@ -251,7 +260,7 @@ static enum sg_err load_all(struct loader *l)
         err = load_mark(l);
     }
     if (err == SG_OK && l->s->hard_state.term == 0 && !l->s->joins) {
-        err = corrupt(l, "the term is zero", 0);
+        err = corrupt(l, "this replica is damaged: its stored Raft term is zero, which is never valid", 0);
     }
     if (err == SG_OK) {
         err = load_bounds(l);

@@ -198,7 +198,7 @@ static bool send_entries(struct group *g, struct held_message *held, size_t *roo
         kv_abort(g->o.kv, r.txn);
     }
     if (err == SG_CORRUPT) {
-        group_fail(g, err, "cannot read the log entries after index %llu: %s",
+        group_fail(g, err, "cannot read this replica's Raft log entries after index %llu: %s",
                    (unsigned long long)a->prev_log_index, kv_damage());
     } else if (err != SG_OK) { /* As if it was lost on its way: the peer will say what it lacks. */
         LOG(LOG_UNREAD, &g->scope, "behind=%llu err=%s", (unsigned long long)a->prev_log_index,

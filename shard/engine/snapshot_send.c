@@ -55,7 +55,9 @@ static enum sg_err check_set(struct snapshot_sender *s, uint64_t set)
         return SG_OK;
     }
     be64_put(key, s->g->o.id);
-    return kv_corrupt(s->g->o.kv, KV_STATE, span_of(key, sizeof(key)), "there are missing or extra rows");
+    return kv_corrupt(
+        s->g->o.kv, KV_STATE, span_of(key, sizeof(key)),
+        "this replica is damaged: its data has missing or extra rows, so it cannot be sent as a snapshot");
 }
 
 static enum sg_err read_rows(struct snapshot_sender *s, struct rows *rows)

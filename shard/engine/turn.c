@@ -162,11 +162,14 @@ static int step(struct group *g, struct event *e)
     if (rv != 0 && !is_refusal && !FAULT_BUG("guard-g11")) {
         CHECK(rv != RAFT_NOMEM);
         /* G11: libraft is half-changed now. */
-        group_fail(g, SG_CONFLICT, "libraft refused event %d: %s", (int)e->raft.type, raft_strerror(rv));
+        group_fail(g, SG_CONFLICT, "internal error: libraft refused event %d: %s", (int)e->raft.type,
+                   raft_strerror(rv));
     } else if (rv == 0 && (u.flags & (RAFT_UPDATE_ENTRIES)) != 0 && u.entries.index <= g->commit) {
         /* Committed entries never change: who wants that is damaged, or we are. */
         void *block = e->submitted == NULL ? u.entries.batch[0].batch : NULL;
-        group_fail(g, SG_CONFLICT, "the leader tried to overwrite committed entry %llu", u.entries.index);
+        group_fail(g, SG_CONFLICT,
+                   "the leader tried to overwrite committed entry %llu of this replica's Raft log",
+                   u.entries.index);
         raft_free(block);
         rv = RAFT_SHUTDOWN;
     } else if (rv == 0) {

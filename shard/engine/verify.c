@@ -14,9 +14,10 @@ static const char *log_contradicts(const struct group_finding *f, const struct l
            : f->last < mark->index ? "the replica is damaged: the log ends before the snapshot"
            : last_term > f->term
                ? "the replica is damaged: the last log entry has a higher term than the stored term"
-           : applied->index > f->last ? "the replica is damaged: the applied index is past the end of the log"
+           : applied->index > f->last
+               ? "the replica is damaged: its last applied entry is past the end of its Raft log"
            : applied->index < mark->index
-               ? "the replica is damaged: the applied index is before the start of the compacted log"
+               ? "the replica is damaged: its last applied entry is older than its snapshot"
            : applied_entry_term != 0 && applied_entry_term != applied->term
                ? "the replica is damaged: the applied entry's term does not match the log"
                : NULL;

@@ -37,7 +37,7 @@ struct bank_dirs bank_dirs_of(const struct bank_request *r)
         d.drop = r->dir;
         d.drop_key = "inbound dir";
         d.staging = r->to_dir.n > 0 ? r->to_dir : r->dir;
-        d.staging_key = "directory of inbound after";
+        d.staging_key = "the move destination of inbound 'after'";
     }
     return d;
 }

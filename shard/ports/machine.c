@@ -215,7 +215,7 @@ enum sg_err rows_del(struct rows *r, struct span key)
     }
     err = kv_get(r->kv, r->txn, KV_STATE, full, &old);
     if (err == SG_NOTFOUND) {
-        return kv_corrupt(r->kv, KV_STATE, full, "missing row");
+        return kv_corrupt(r->kv, KV_STATE, full, "a row that other stored data refers to is missing");
     }
     if (err != SG_OK) {
         return err;

@@ -70,7 +70,7 @@ static enum sg_err apply_kind(struct apply *a)
     case COMMAND_KINDS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has an unknown kind");
+    check_failed(__FILE__, __LINE__, "internal error: a decoded command has an unknown kind");
 }
 
 /* Its proposer went by a level that is not in this log yet: a bug, and the same
@@ -78,7 +78,8 @@ static enum sg_err apply_kind(struct apply *a)
 static enum sg_err refuse_level(struct apply *a)
 {
     return apply_refuse(a, SG_CONFLICT,
-                        "the command needs format version %u, but this shard is at format version %u",
+                        "the command needs format version %u, but this shard is at format version %u. Run "
+                        "'shardgate upgrade status'",
                         a->command->level, state_level(&a->counters));
 }
 

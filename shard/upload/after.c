@@ -167,8 +167,8 @@ static void verify_enter(struct upload *u)
 static void staged_is_back(struct upload *u)
 {
     struct duty_env *e = u->uploads->env;
-    const char *what = u->is_proved ? "an uploaded file's staged copy is back, as after a rollback of the "
-                                      "bank's server. Ask the bank whether it has"
+    const char *what = u->is_proved ? "an uploaded file's staged copy is back, so the bank's server may have "
+                                      "been rolled back. Ask the bank whether it has"
                                     : "a withdrawn file's staged copy is back. Remove it from the staging "
                                       "directory, or a former leader could still deliver";
     (void)snprintf(u->last_error, sizeof u->last_error, "%s %s", what, u->name);

@@ -77,7 +77,8 @@ static enum sg_err put_again(void *impl, const struct journal_record *record)
     struct log_record change;
     r->count++;
     if (log_record_decode(record->data, &change) != SG_OK) {
-        (void)snprintf(r->why, r->why_size, "journal record %" PRIu64 " is not a valid log change",
+        (void)snprintf(r->why, r->why_size,
+                       "journal record %" PRIu64 " is damaged: it is not a valid change to a Raft log",
                        record->number);
         return SG_CORRUPT;
     }
@@ -97,7 +98,8 @@ enum sg_err replay_into(struct kv *kv, struct kv_txn *txn, struct disk *disk, ui
         return SG_OK;
     }
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "cannot read the store's journal position");
+        (void)snprintf(why, why_size,
+                       "cannot read from the store how much of the journal it already contains");
         return err;
     }
     if (disk->ops == NULL || disk->ops->size(disk->impl) == 0) {
@@ -147,7 +149,7 @@ static enum sg_err replay_marked(struct replaying *r, struct disk *disk, uint64_
 enum sg_err replay(struct kv *kv, struct disk *disk, uint64_t *count, char *why, size_t why_size)
 {
     struct kv_txn *txn = NULL;
-    (void)snprintf(why, why_size, "cannot write to the store");
+    (void)snprintf(why, why_size, "cannot write to the store while replaying the journal");
     *count = 0;
     enum sg_err err = kv_begin(kv, true, &txn);
     if (err != SG_OK) {
@@ -164,7 +166,8 @@ enum sg_err replay(struct kv *kv, struct disk *disk, uint64_t *count, char *why,
     } else if (err == SG_OK || err == SG_NOTFOUND) {
         err = replay_into(kv, txn, disk, count, why, why_size);
     } else {
-        (void)snprintf(why, why_size, "cannot read the store's journal position");
+        (void)snprintf(why, why_size,
+                       "cannot read from the store how much of the journal it already contains");
     }
     if (err != SG_OK || (*count == 0 && !is_marked)) {
         kv_abort(kv, txn);

@@ -68,7 +68,7 @@ static inline const char *header_fault(const uint8_t *p, size_t page_size, uint6
     size_t upper = u16(p + 14);
     bool is_valid = u64(p) == number && u16(p + 10) == flags && lower > HEAD_SIZE && lower % 2 == 0 &&
                     lower <= upper && upper <= page_size;
-    return is_valid ? NULL : "its header is invalid";
+    return is_valid ? NULL : "the page's header is invalid";
 }
 
 /* Return the number of nodes of a page whose header is valid. */
@@ -87,17 +87,17 @@ static inline const char *nodes_fault(const uint8_t *p, size_t page_size)
     for (size_t i = 0; i < count; i++) {
         size_t at = u16(p + HEAD_SIZE + 2 * i);
         if (at < upper || at + NODE_SIZE > page_size) {
-            return "it contains an invalid pointer";
+            return "the page contains an invalid pointer";
         }
         const uint8_t *node = p + at;
         size_t value = is_branch ? 0 : (u16(node + 4) & VALUE_IS_LARGE) != 0 ? 8 : size_of(node);
         size_t size = NODE_SIZE + u16(node + 6) + value;
         if (size > page_size - at) {
-            return "a record extends past its end";
+            return "a record extends past the end of the page";
         }
         filled += (size + 1) & ~(size_t)1;
     }
-    return filled == page_size - upper ? NULL : "its record sizes do not add up";
+    return filled == page_size - upper ? NULL : "the sizes of the page's records do not add up";
 }
 
 #endif

@@ -178,7 +178,9 @@ static enum sg_err open_tables(struct lmdb_store *s, bool read_only, const char 
             return explain_mdb(why, dir, rc);
         }
         return used ? explain(why, dir, DATA_NAME,
-                              "the store belongs to another program or has a different format", SG_CORRUPT)
+                              "the store belongs to another program or has a different format. Check the "
+                              "data directory's path",
+                              SG_CORRUPT)
                     : explain(why, dir, DATA_NAME, "empty", SG_NOTFOUND);
     }
     rc = mdb_txn_commit(txn);

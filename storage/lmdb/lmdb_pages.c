@@ -82,7 +82,7 @@ enum sg_err lmdb_pages_open(const char *dir, struct lmdb_pages *out, char *why, 
     int fd = n < (int)sizeof path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     if (fd < 0 || fstat(fd, &st) != 0) {
         int code = errno;
-        (void)snprintf(why, why_size, "%s: cannot read the file", path);
+        (void)snprintf(why, why_size, "%s: cannot read the store's data file", path);
         if (fd >= 0) {
             (void)close(fd);
         }
@@ -91,13 +91,13 @@ enum sg_err lmdb_pages_open(const char *dir, struct lmdb_pages *out, char *why, 
     *out = (struct lmdb_pages){.n = (size_t)written_end(fd, st.st_size), .page_size = page_size_of(fd)};
     if (out->n < ENDS * out->page_size) {
         (void)close(fd);
-        (void)snprintf(why, why_size, "%s: the file is empty or truncated", path);
+        (void)snprintf(why, why_size, "%s: the store's data file is empty or truncated", path);
         return SG_NOTFOUND;
     }
     void *map = mmap(NULL, out->n, PROT_READ, MAP_PRIVATE, fd, 0);
     (void)close(fd);
     if (map == MAP_FAILED) {
-        (void)snprintf(why, why_size, "%s: cannot map the file into memory", path);
+        (void)snprintf(why, why_size, "%s: cannot map the store's data file into memory", path);
         return SG_IO;
     }
     out->p = map;
@@ -114,7 +114,7 @@ void lmdb_pages_close(struct lmdb_pages *f)
 
 static enum sg_err explain(char *why, size_t why_size, const char *what, uint64_t page)
 {
-    (void)snprintf(why, why_size, "page %" PRIu64 " of the store: %s", page, what);
+    (void)snprintf(why, why_size, "page %" PRIu64 " of the store is damaged: %s", page, what);
     return SG_CORRUPT;
 }
 
@@ -126,16 +126,17 @@ static enum sg_err ends_agree(const struct lmdb_pages *f, char *why, size_t why_
         transactions[i] = u64(page + AT_TRANSACTION);
         if (u64(page) != i || u16(page + 10) != END || u32(page + HEAD_SIZE) != MAGIC ||
             u32(page + HEAD_SIZE + 4) != VERSION || u32(page + AT_FREE) != f->page_size) {
-            return explain(why, why_size, "it is not a valid LMDB meta page", i);
+            return explain(why, why_size, "the page is not a valid LMDB meta page", i);
         }
         /* Else the commit before the last one would pass for the last. */
         if (transactions[i] != 0 && transactions[i] % ENDS != i) {
-            return explain(why, why_size, "the last transaction ID is wrong", i);
+            return explain(why, why_size, "the LMDB meta page has the wrong transaction ID", i);
         }
     }
     uint64_t greater = transactions[0] > transactions[1] ? transactions[0] : transactions[1];
     if (greater > transactions[0] + 1 || greater > transactions[1] + 1) {
-        return explain(why, why_size, "the last two transaction IDs are not consecutive", 0);
+        return explain(why, why_size, "the transaction IDs in the two LMDB meta pages are not consecutive",
+                       0);
     }
     return SG_OK;
 }
@@ -173,11 +174,11 @@ static bool wrong(struct walk *w, const char *what, uint64_t page)
 static bool take(struct walk *w, uint64_t page, uint64_t count)
 {
     if (page < ENDS || page >= w->pages || count > w->pages - page) {
-        return wrong(w, "it is referenced but is outside the store", page);
+        return wrong(w, "the page is referenced but is outside the store", page);
     }
     for (uint64_t i = page; i < page + count; i++) {
         if (w->used[i] != 0) {
-            return wrong(w, "it is used twice", i);
+            return wrong(w, "the page is referenced twice", i);
         }
         w->used[i] = 1;
     }
@@ -192,7 +193,7 @@ static bool take_written(struct walk *w, uint64_t page, uint64_t count)
         return false;
     }
     w->is_lost = (page + count) * w->f->page_size > w->f->n;
-    return !w->is_lost || wrong(w, "it is past the end of the file", page);
+    return !w->is_lost || wrong(w, "the page is past the end of the store's file", page);
 }
 
 /* Keys of a page lie from low on and before high; without bytes: there is no bound. */
@@ -278,7 +279,7 @@ static bool value_get(struct walk *w, const uint8_t *node, struct span *out)
     uint64_t count = u32(head + 12);
     out->p = head + HEAD_SIZE;
     if (u64(head) != first || u16(head + 10) != LARGE || count < needed) {
-        return wrong(w, "it is not the expected overflow page", first);
+        return wrong(w, "the page should contain a large record, but is not a valid overflow page", first);
     }
     return take_written(w, first, count);
 }
@@ -289,11 +290,11 @@ static bool free_take(struct walk *w, uint64_t page, struct span key, struct spa
 {
     uint64_t count = list.n < 8 ? UINT64_MAX : u64(list.p);
     if (key.n != 8 || u64(key.p) == 0 || u64(key.p) > w->transaction || count > list.n / 8 - 1) {
-        return wrong(w, "its list of free pages is invalid", page);
+        return wrong(w, "the page has an invalid list of free pages", page);
     }
     for (uint64_t i = 1; i <= count; i++) {
         if (i > 1 && u64(list.p + 8 * i) >= u64(list.p + 8 * (i - 1))) {
-            return wrong(w, "its list of free pages is not in order", page);
+            return wrong(w, "the page's list of free pages is not in order", page);
         }
         if (!take(w, u64(list.p + 8 * i), 1)) {
             return false;
@@ -318,7 +319,7 @@ static bool record_take(struct walk *w, uint64_t page, const uint8_t *node)
     struct span value;
     uint16_t flags = u16(node + 4);
     if ((flags & ~VALUE_IS_LARGE) != (w->kind == TABLES ? VALUE_IS_TREE : 0)) {
-        return wrong(w, "a record has an unknown type", page);
+        return wrong(w, "a record on the page has an unknown type", page);
     }
     if (!value_get(w, node, &value)) {
         return false;
@@ -329,7 +330,7 @@ static bool record_take(struct walk *w, uint64_t page, const uint8_t *node)
         return free_take(w, page, key_of(node), value);
     case TABLES:
         if (value.n != TREE_SIZE) {
-            return wrong(w, "a table record is invalid", page);
+            return wrong(w, "the page has an invalid description of a table", page);
         }
         return table_walk(w, key_of(node), value.p);
     case RECORDS:
@@ -338,7 +339,7 @@ static bool record_take(struct walk *w, uint64_t page, const uint8_t *node)
          * pages as the size asks for, and copies what happens to lie behind the value. */
         return (key_of(node).n > 0 && key_of(node).n <= KEY_SIZE_MAX_BYTES &&
                 value.n <= RECORD_SIZE_MAX_BYTES + KV_CHECKSUM_SIZE) ||
-               wrong(w, "a record exceeds the maximum size", page);
+               wrong(w, "a record on the page exceeds the maximum size", page);
     }
 }
 
@@ -350,7 +351,7 @@ static bool leaf_walk(struct walk *w, uint64_t page, struct bounds bounds)
         const uint8_t *node = node_at(p, i);
         if (!is_within(w, key_of(node), bounds) ||
             (i > 0 && compare(w, key_of(node_at(p, i - 1)), key_of(node)) >= 0)) {
-            return wrong(w, "its keys are not in order", page);
+            return wrong(w, "the page's keys are not in order", page);
         }
         if (!record_take(w, page, node)) {
             return false;
@@ -412,7 +413,7 @@ static bool page_walk(struct walk *w, uint64_t page, unsigned levels, struct bou
     const uint8_t *p = w->f->p + page * w->f->page_size;
     size_t count = (u16(p + 12) - HEAD_SIZE) / 2;
     if (count == 1 && w->kind != FREE_PAGES) { /* LMDB aborts. */
-        return wrong(w, "it is a branch page with only one child", page);
+        return wrong(w, "the page is a B-tree branch with only one child, which LMDB does not allow", page);
     }
     for (size_t i = 0; i < count; i++) {
         const uint8_t *node = node_at(p, i);
@@ -420,7 +421,7 @@ static bool page_walk(struct walk *w, uint64_t page, unsigned levels, struct bou
                                i + 1 == count ? bounds.high : key_of(node_at(p, i + 1))};
         uint64_t child = (uint64_t)size_of(node) | (uint64_t)u16(node + 4) << 32;
         if (i > 0 && !is_within(w, below.low, bounds)) {
-            return wrong(w, "its keys are not in order", page);
+            return wrong(w, "the page's keys are not in order", page);
         }
         if (!page_walk(w, child, levels - 1, below)) {
             return false;
@@ -436,13 +437,13 @@ static bool tree_walk(struct walk *w, const uint8_t *tree, enum tree_kind kind)
     unsigned depth = u16(tree + 6);
     uint64_t root = u64(tree + 40);
     if (u16(tree + 4) != (kind == FREE_PAGES ? KEYS_ARE_NUMBERS : 0)) {
-        return wrong(w, "its tree has an unknown key order", root);
+        return wrong(w, "the B-tree that starts at this page has an unknown key order", root);
     }
     if (root == NO_PAGE && depth == 0) {
-        return u64(tree + 32) == 0 || wrong(w, "an empty tree has a nonzero record count", root);
+        return u64(tree + 32) == 0 || wrong(w, "an empty B-tree claims to contain records", root);
     }
     if (depth == 0 || depth > CURSOR_STACK) {
-        return wrong(w, "its tree has an invalid depth", root);
+        return wrong(w, "the B-tree that starts at this page has an invalid depth", root);
     }
     w->kind = kind;
     w->records = 0;
@@ -451,7 +452,7 @@ static bool tree_walk(struct walk *w, const uint8_t *tree, enum tree_kind kind)
     }
     /* They vanish when a page that hides some is written anew. */
     if (w->records != u64(tree + 32)) {
-        return wrong(w, "its tree is missing records", root);
+        return wrong(w, "the B-tree that starts at this page is missing records", root);
     }
     w->kind = above;
     w->records = records_above;
@@ -465,7 +466,7 @@ static bool nothing_is_left(struct walk *w)
         return true;
     }
     const uint8_t *left = memchr(w->used + ENDS, 0, w->pages - ENDS);
-    return wrong(w, "no other page references it", (uint64_t)(left - w->used));
+    return wrong(w, "the page is neither in use nor listed as free", (uint64_t)(left - w->used));
 }
 
 /* A damaged pointer may lead to a page that was freed before it was ever written: then nothing is missing. */
@@ -486,7 +487,8 @@ enum sg_err lmdb_pages_check(const struct lmdb_pages *f, char *why, size_t why_s
     const uint8_t *end = newer_end(f);
     struct walk w = {.f = f, .pages = u64(end + AT_LAST) + 1, .transaction = u64(end + AT_TRANSACTION)};
     if (w.pages < ENDS || w.pages > (STORE_MAP_SIZE_MAX_BYTES / f->page_size)) {
-        return explain(why, why_size, "the page count is invalid", (uint64_t)(end != f->p));
+        return explain(why, why_size, "the LMDB meta page has an invalid page count",
+                       (uint64_t)(end != f->p));
     }
     w.used = mem_zalloc(w.pages, 1);
     if (!tree_walk(&w, end + AT_TABLES, TABLES) || !tree_walk(&w, end + AT_FREE, FREE_PAGES) ||

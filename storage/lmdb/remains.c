@@ -219,7 +219,8 @@ enum sg_err remains_copy(const struct lmdb_pages *f, struct disk *journal, struc
         return err;
     }
     if (r.greater_term != 0) {
-        (void)snprintf(why, why_size, "cannot read the latest term and vote of group %" PRIu64,
+        (void)snprintf(why, why_size,
+                       "cannot read the latest Raft term and vote of the shard or catalog with ID %" PRIu64,
                        r.greater_group);
         return SG_CORRUPT;
     }

@@ -205,7 +205,8 @@ enum sg_err apply_hook(struct apply *a)
     bool moves = c->hook.step == HOOK_TAKEN || c->hook.step == HOOK_GIVEN_UP;
     if (moves && (c->hook.from != row.cursor || c->hook.to <= c->hook.from ||
                   c->hook.to >= a->counters.next_event)) { /* A person has reset it meanwhile. */
-        return apply_refuse(a, SG_CONFLICT, "the webhook has moved on to event %" PRIu64, row.cursor);
+        return apply_refuse(a, SG_CONFLICT, "the webhook's position has changed to event %" PRIu64,
+                            row.cursor);
     }
     switch (c->hook.step) {
     case HOOK_TAKEN:
@@ -219,5 +220,5 @@ enum sg_err apply_hook(struct apply *a)
     case HOOK_STEPS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has an unknown step");
+    check_failed(__FILE__, __LINE__, "internal error: a decoded command has an unknown step");
 }

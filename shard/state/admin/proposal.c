@@ -115,7 +115,9 @@ enum sg_err apply_propose(struct apply *a)
     size_t open = 0;
     bool good = false;
     if (c->by.n == 0 || c->propose.act.n == 0 || c->propose.verb == 0) {
-        return apply_refuse(a, SG_INVALID, "a proposal needs a proposer and a command");
+        return apply_refuse(
+            a, SG_INVALID,
+            "the proposal was not recorded, because it does not name its proposer or its command");
     }
     enum sg_err err = state_proposals(a->rows, a->arena, &rows, &count);
     for (size_t i = 0; err == SG_OK && i < count; i++) {

@@ -154,7 +154,9 @@ static enum sg_err carry_out(struct rows *r, uint64_t index, const struct counte
     err = err == SG_OK ? command_result_decode(span_bytes(&answer), a, &result) : err;
     if (err == SG_OK && result.err != SG_OK) {
         struct state_key key = key_table(TABLE_COUNTERS);
-        err = store_corrupt(r, &key, "cannot finish an operation that the old cluster started");
+        err = store_corrupt(r, &key,
+                            "the restore cannot finish an operation that the old cluster started, because "
+                            "its stored data is inconsistent");
     }
     bytes_release(&encoded);
     bytes_release(&answer);

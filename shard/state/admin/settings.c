@@ -13,7 +13,7 @@ static bool is_fit(struct apply *a, struct settings *s, char *why, size_t why_si
 {
     s->level = a->command->level;
     if (s->version == 0 || s->shard.routing_number.n != a->rows->group) {
-        (void)snprintf(why, why_size, "they belong to another routing number or have no version");
+        (void)snprintf(why, why_size, "the settings belong to another routing number or have no version");
         return false;
     }
     return ach_settings_check(s, why, why_size) == SG_OK;
@@ -62,7 +62,8 @@ enum sg_err apply_settings(struct apply *a)
     struct settings s;
     uint64_t current = a->counters.settings_version;
     if (a->command->settings.encoded.n > SETTINGS_SIZE_MAX_BYTES) {
-        return apply_refuse(a, SG_TOOBIG, "the settings are larger than %u bytes", SETTINGS_SIZE_MAX_BYTES);
+        return apply_refuse(a, SG_TOOBIG, "the settings are larger than %u bytes, so they were not applied",
+                            SETTINGS_SIZE_MAX_BYTES);
     }
     enum sg_err err = settings_decode(a->command->settings.encoded, a->arena, &s);
     if (err == SG_UNSUPPORTED) {
@@ -73,8 +74,10 @@ enum sg_err apply_settings(struct apply *a)
         return apply_refuse(a, SG_INVALID, "invalid settings: %s", why);
     }
     if (s.version < current) {
-        return apply_refuse(a, SG_CONFLICT, "settings version %llu is older than the current version, %llu",
-                            (unsigned long long)s.version, (unsigned long long)current);
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "settings version %llu is older than the current version, %llu, so it was not applied",
+            (unsigned long long)s.version, (unsigned long long)current);
     }
     if (s.version == current) {
         return apply_same(a, "settings version %llu is already in use", (unsigned long long)current);

@@ -22,7 +22,7 @@ static enum sg_err give_back(struct apply *a, struct file_row *f, struct span re
     if (f->resolve == FILE_RESOLVE_TAKEN) {
         f->resolve = FILE_RESOLVE_RESEND; /* Its copy is being withdrawn. A new attempt follows. */
     } else if (f->taken_ms == 0) {
-        return apply_same(a, "the file was not taken for delivery by hand");
+        return apply_same(a, "the file was not taken for delivery by hand, so there is nothing to give back");
     } else if (f->state == FILE_UPLOADED) {
         return refuse(a, "give back", f, "it is already recorded as delivered");
     } else if (f->state != FILE_SEALED || answer_tells(f)) {
@@ -65,21 +65,25 @@ enum sg_err apply_take(struct apply *a, struct file_row *f)
     struct span reason = apply_text(a, a->command->file.reason, REASON_SIZE_MAX);
     const char *why = NULL;
     if (a->command->level < LEVEL_STATUS || reason.n == 0) {
-        return apply_refuse(a, SG_INVALID, "taking a file needs format version %u and a reason",
-                            LEVEL_STATUS);
+        return apply_refuse(
+            a, SG_INVALID,
+            "taking a file for delivery by hand needs a reason (--reason) and Shardgate's format version %u",
+            LEVEL_STATUS);
     }
     a->result.money = file_money(f);
     if (a->command->file.undo) {
         return give_back(a, f, reason);
     }
     if ((f->taken_ms != 0 && f->state == FILE_SEALED) || f->resolve == FILE_RESOLVE_TAKEN) {
-        return apply_same(a, "the file was already taken. Make sure that nobody else has delivered it");
+        return apply_same(
+            a,
+            "the file was already taken for delivery by hand. Make sure that nobody else has delivered it");
     }
     enum sg_err err = facts_refuse_file(a, ACTION_TAKE, f, &why);
     if (f->is_withdrawn || f->is_stopped) {
         why = "it has a payment that is no longer allowed. Take the file that replaces it";
     } else if (f->cancel_wanted) {
-        why = "its staged copy is being withdrawn. Wait until that has ended";
+        why = "its staged copy is being withdrawn from the bank's server. Wait until that has ended";
     }
     if (err != SG_OK || why != NULL) {
         return err != SG_OK ? err : refuse(a, "take", f, why);
@@ -96,7 +100,9 @@ static enum sg_err revive(struct apply *a, struct file_row *f)
     uint8_t indexes[16];
     enum sg_err err = rows_get(a->rows, key_span(&key), &value);
     if (err != SG_OK || value.n != 8) {
-        return err != SG_OK ? err : store_corrupt(a->rows, &key, "invalid index of an abandoned file");
+        return err != SG_OK
+                   ? err
+                   : store_corrupt(a->rows, &key, "the stored index of an abandoned file is damaged");
     }
     be64_put(indexes, be64_get(value.p));
     be64_put(indexes + 8, a->index);
@@ -124,9 +130,9 @@ enum sg_err apply_delivered(struct apply *a, struct file_row *f)
     enum sg_err err = facts_refuse_file(a, ACTION_RECORD_DELIVERY, f, &why);
     if (err == SG_OK && why == NULL && f->state == FILE_ABANDONED && f->totals_of == 0) {
         err = revive(a, f);
-        why = err == SG_NOTFOUND
-                  ? "version 0.1.0 canceled it. Use 'shardgate transfers mark-paid' on its payments"
-                  : NULL;
+        why = err == SG_NOTFOUND ? "Shardgate 0.1.0 canceled it, and that cannot be undone. Use 'shardgate "
+                                   "transfers mark-paid' on its payments"
+                                 : NULL;
     }
     if (why != NULL || err != SG_OK) {
         return why != NULL ? refuse(a, "record the delivery of", f, why) : err;

@@ -20,7 +20,8 @@ static enum sg_err get(struct rows *r, uint64_t file, struct encrypted_row *out)
         return err;
     }
     err = encrypted_row_decode(value, out);
-    return store_decoded(r, &key, "encrypted file row", err == SG_OK && out->file != file ? SG_INVALID : err);
+    return store_decoded(r, &key, "the stored record of an encrypted file",
+                         err == SG_OK && out->file != file ? SG_INVALID : err);
 }
 
 static enum sg_err put(struct rows *r, const struct encrypted_row *row)
@@ -39,7 +40,7 @@ static enum sg_err piece_at(struct rows *r, const struct encrypted_row *row, uin
     struct state_key key = key_piece(row->file, from);
     enum sg_err err = store_must(r, &key, rows_get(r, key_span(&key), piece));
     if (err == SG_OK && (piece->n == 0 || piece->n > row->stored_bytes - from)) {
-        err = store_corrupt(r, &key, "piece of an encrypted file");
+        err = store_corrupt(r, &key, "a stored piece of an encrypted file has the wrong size");
     }
     return err;
 }
@@ -115,7 +116,7 @@ static const char *judge(const struct apply *a, const struct encrypted_row *row,
         return "the file's endpoint does not use encryption";
     }
     if (row->file != 0 && is_whole(row) && is_for(row, keys) && !FAULT_BUG("encrypted-anew")) {
-        return "the file is already encrypted, and every attempt sends the same bytes";
+        return "the file is already encrypted, and every upload attempt must send the same bytes";
     }
     if (c->file.size_bytes == 0 || c->file.size_bytes > ENCRYPTED_SIZE_MAX_BYTES || c->file.data.n == 0 ||
         c->file.from > c->file.size_bytes || c->file.data.n > c->file.size_bytes - c->file.from) {
@@ -268,7 +269,9 @@ enum sg_err state_encrypted_bytes(struct rows *r, uint64_t file, struct bytes *o
     if (err == SG_OK) {
         struct sha256 sha256 = sha256_of(span_bytes(out));
         bool is_same = memcmp(&sha256, &row.sha256, sizeof sha256) == 0;
-        err = is_same ? SG_OK : store_corrupt(r, &key, "the encrypted file does not match its SHA-256");
+        err = is_same ? SG_OK
+                      : store_corrupt(r, &key,
+                                      "the stored encrypted file is damaged: it does not match its SHA-256");
     }
     return err;
 }

@@ -81,7 +81,9 @@ static enum sg_err cancel_member(struct apply *a, uint64_t seq, struct arena *sc
         return err;
     }
     if (row.state != TRANSFER_SEALED) {
-        return store_corrupt(a->rows, &key, "a payment of a sealed file is not sealed");
+        return store_corrupt(
+            a->rows, &key,
+            "the stored data is inconsistent: a payment of a sealed file is not marked as sealed");
     }
     row.cancelled_index = a->index;
     transfer_move(&row, TRANSFER_CANCELLED);
@@ -99,7 +101,9 @@ static enum sg_err cancel_members(struct apply *a, const struct file_row *f)
     enum sg_err err =
         store_must(a->rows, &key, store_get_members(a->rows, f->seal.file, a->arena, &members, &count));
     if (err == SG_OK && count != f->seal.totals.entries) {
-        err = store_corrupt(a->rows, &key, "the number of payments does not match the file's entry count");
+        err = store_corrupt(
+            a->rows, &key,
+            "the stored data is inconsistent: the number of payments does not match the file's entry count");
     }
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         err = cancel_member(a, members[i], &scratch);
@@ -228,7 +232,7 @@ static enum sg_err withdraw_totals(struct apply *a, struct file_row *totals, con
     case FILE_STATES:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has a state");
+    check_failed(__FILE__, __LINE__, "internal error: a stored file has an unknown state");
 }
 
 /* f is to be sent again, as stored: the one that goes behind it waits for it once more, if nothing

@@ -16,10 +16,11 @@ static const char *judge_pushing(const struct apply *a, const struct file_row *f
                                  const struct attempt_row *attempt)
 {
     if (!push_is_once(attempt)) {
-        return "an endpoint of class full does not need this step, because it delivers by an atomic rename";
+        return "an endpoint of class full (exactly-once delivery) does not need this step, because it "
+               "delivers by an atomic rename";
     }
     if (attempt->pushed) {
-        return "this attempt already sent the file, and may only check whether the bank has it";
+        return "this upload attempt already sent the file, and may only check whether the bank has it";
     }
     if (f->cancel_wanted) {
         return "the file is being withdrawn";
@@ -113,9 +114,10 @@ enum sg_err cancel_staged(struct apply *a, struct file_row *f)
 static const char *judge_resend(const struct file_row *f)
 {
     const char *told =
-        f->is_told ? "the bank has reported payments in it, so it has them and could pay them twice" : NULL;
+        f->is_told ? "the bank has reported payments in this file, so it has them and could pay them twice"
+                   : NULL;
     if (f->stays) {
-        return "the file's stream has upload: never, so its files are not sent to the bank";
+        return "the file's stream is configured with 'upload: never', so its files are not sent to the bank";
     }
     if (f->requeued.count > 0 && !FAULT_BUG("resent-after-requeue")) {
         return "some of its payments were requeued into another file, and would be paid twice";
@@ -142,7 +144,7 @@ static const char *judge_resend(const struct file_row *f)
     case FILE_STATES:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has an unknown state");
+    check_failed(__FILE__, __LINE__, "internal error: a stored file has an unknown state");
 }
 
 static enum sg_err ask_resend(struct apply *a, const struct file_row *f, const char **why)
@@ -209,7 +211,8 @@ enum sg_err apply_promise(struct apply *a)
         return err;
     }
     if (found == BANK_CLASS_UNKNOWN || found == row.promise) {
-        return apply_same(a, "the endpoint's class is already %s", bank_class_name(row.promise));
+        return apply_same(a, "the endpoint's class (its delivery guarantee) is already %s",
+                          bank_class_name(row.promise));
     }
     const char *was = bank_class_name(row.promise);
     row = (struct promise_row){.promise = found,

@@ -106,8 +106,10 @@ enum sg_err apply_recorded_answer(struct apply *a)
     struct file_row f;
     struct payment_facts facts;
     if (c->level < LEVEL_STATUS || reason.n == 0) {
-        return apply_refuse(a, SG_INVALID, "recording an answer needs format version %u and a reason",
-                            LEVEL_STATUS);
+        return apply_refuse(
+            a, SG_INVALID,
+            "recording the bank's answer needs a reason (--reason) and Shardgate's format version %u",
+            LEVEL_STATUS);
     }
     enum sg_err err = store_get_file(a->rows, c->answer.file, a->arena, &f);
     if (err == SG_NOTFOUND) {
@@ -122,7 +124,8 @@ enum sg_err apply_recorded_answer(struct apply *a)
     }
     const char *why = action_refusal(action_of(a), &facts, a->arena);
     if (why == NULL && is_whole && is_rejection(a) && facts.file.is_forwarded) {
-        why = "the bank has forwarded some of its payments. Name the rejected ones with --entries";
+        why = "the bank has forwarded some of its payments to receiving banks, so it did not reject the "
+              "whole file. Name the rejected ones with --entries";
     }
     why = why != NULL ? why : total_refusal(a, &f, &facts);
     err = judge_entries(a, &r, &f, &why);

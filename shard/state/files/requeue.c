@@ -20,13 +20,13 @@
 /* The rules before LEVEL_STATUS. By the bank's own word, or by what a person says that it has written. Who is wrong here pays twice. */
 static const char *judge_answer(const struct file_row *f, bool is_named, bool is_said)
 {
-    const char *told =
-        !is_named && f->is_told
-            ? "the bank has reported payments in this file. Name the rejected ones with --entries"
-            : NULL;
+    const char *told = !is_named && f->is_told
+                           ? "the bank has reported payments in this file, so requeuing all of them could "
+                             "pay some twice. Name the rejected ones with --entries"
+                           : NULL;
     switch (f->answer) {
     case FILE_ANSWER_ACKNOWLEDGED:
-        return "the bank has accepted it, and would pay twice";
+        return "the bank has accepted it, and would pay twice if its payments were sent again";
     case FILE_ANSWER_PENDED:
         return "the bank has the file and has not decided yet. Wait for its answer";
     case FILE_ANSWER_PARTLY:
@@ -43,7 +43,7 @@ static const char *judge_answer(const struct file_row *f, bool is_named, bool is
     case FILE_ANSWERS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has an unknown answer");
+    check_failed(__FILE__, __LINE__, "internal error: a stored file has an unknown answer from the bank");
 }
 
 static const char *judge_file(const struct file_row *f, bool is_named, bool is_said)
@@ -52,7 +52,7 @@ static const char *judge_file(const struct file_row *f, bool is_named, bool is_s
         return "this is the totals file of another file, and has no payments";
     }
     if (f->stays) {
-        return "the file's stream has upload: never, so no bank has seen it";
+        return "the file's stream is configured with 'upload: never', so no bank has seen it";
     }
     switch (f->state) {
     case FILE_SEALED:
@@ -69,7 +69,7 @@ static const char *judge_file(const struct file_row *f, bool is_named, bool is_s
     case FILE_STATES:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has an unknown state");
+    check_failed(__FILE__, __LINE__, "internal error: a stored file has an unknown state");
 }
 
 /* What of it can be at the bank all the same. */
@@ -147,7 +147,7 @@ static enum sg_err judge_named(struct apply *a, const struct requeuer *q, const 
         if (err == SG_NOTFOUND || refusal != NULL) {
             *why = arena_printf(a->arena,
                                 err == SG_OK ? "the bank has reported payment %" PRIu64
-                                               ", so it has it and would pay it twice"
+                                               ", so it has that payment and would pay it twice"
                                              : "payment %" PRIu64 " is not in this file",
                                 members[i]);
             return SG_OK;
@@ -329,7 +329,8 @@ static enum sg_err go_on(struct apply *a, const struct requeuer *q, struct file_
         store_must(a->rows, &key, store_get_members_at(a->rows, f->seal.file, b->place, a->arena, &members));
     if (err != SG_OK || b->place < members.first || b->place - members.first >= members.count) {
         return err == SG_OK ? store_corrupt(a->rows, &key,
-                                            "the number of payments does not match the file's entry count")
+                                            "the stored data is inconsistent: the number of payments does "
+                                            "not match the file's entry count")
                             : err;
     }
     size_t at = (size_t)(b->place - members.first);
@@ -397,7 +398,8 @@ static enum sg_err step(struct apply *a, struct file_row *f)
     struct begun b = {0};
     enum sg_err err = begun_get(a->rows, f->seal.file, a->arena, &b);
     if (err == SG_NOTFOUND || (err == SG_OK && b.place != a->command->requeue.from)) {
-        return apply_refuse(a, SG_CONFLICT, "this requeue step is out of order, and was ignored");
+        return apply_refuse(a, SG_CONFLICT,
+                            "this requeue step is out of order, and was ignored. It changed no payment");
     }
     struct requeuer q;
     const char *why = NULL;

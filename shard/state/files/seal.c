@@ -59,7 +59,7 @@ static enum sg_err seal_judge_draft(struct apply *a, struct seal_work *s)
     if (err == SG_OK) {
         s->conflict = "another file is being sealed in steps";
     } else if (err == SG_NOTFOUND && s->seal->in_steps && s->level < LEVEL_SEAL_STEPS) {
-        s->conflict = "this format version cannot seal a file in steps";
+        s->conflict = "this shard's format version is too old to seal a file in steps";
     }
     return err == SG_NOTFOUND ? SG_OK : err;
 }
@@ -112,7 +112,7 @@ static const char *judge_numbers(const struct apply *a, const struct command_sea
     bool is_named =
         s->in_steps ? s->totals.entries >= s->members_count : s->totals.entries == s->members_count;
     if (s->members_count == 0 || !is_named || s->totals.entries > FILE_LINES_MAX) {
-        return "it needs at least one entry, and exactly one for each payment";
+        return "the file needs at least one entry, and exactly one for each payment";
     }
     if (s->size_bytes == 0 || s->totals.batches == 0 || s->totals.lines == 0 ||
         s->creation_minute >= 24 * 60) {
@@ -137,14 +137,14 @@ static const char *judge_trace(const struct apply *a, const struct command_seal 
     if (s->trace_last != 0) { /* Its members say them: judge_member(). */
         return a->command->level >= LEVEL_KEPT_TRACES
                    ? NULL
-                   : "this format version cannot keep submitted trace numbers";
+                   : "this shard's format version is too old to keep submitted trace numbers";
     }
     uint32_t next = a->counters.next_trace > floor ? a->counters.next_trace : floor;
     uint64_t room = (uint64_t)TRACE_SEQUENCE_MAX - next + 1;
     uint64_t wanted = (uint64_t)s->totals.entries + s->offsets_count;
     uint32_t start = wanted <= room ? next : floor;
     if (s->trace_start != start) {
-        return "its trace numbers do not start where the last file ended";
+        return "its trace numbers do not continue from those of the previous file";
     }
     return NULL;
 }
@@ -157,7 +157,7 @@ static enum sg_err judge_time(const struct apply *a, struct seal_work *s)
     enum sg_err err = state_sealing_not_before(a->rows, &s->window, &not_before_ms);
     if (err == SG_OK && a->command->level >= LEVEL_WRITTEN &&
         (a->command->time_ms < not_before_ms || s->seal->creation_day.n < s->window.processing_day.n)) {
-        s->conflict = "it is dated before its window closed or before the last file";
+        s->conflict = "it is dated before its window closed or before the previous file";
     }
     return err;
 }
@@ -165,7 +165,7 @@ static enum sg_err judge_time(const struct apply *a, struct seal_work *s)
 static const char *judge_window(const struct command_seal *s, const struct window_row *w)
 {
     if (w->state != WINDOW_CLOSED) {
-        return "its window is not being sealed";
+        return "its window is not waiting for files to be built";
     }
     if (s->settings_version != w->settings_version) {
         return "it was not built with its window's settings";
@@ -608,7 +608,9 @@ static enum sg_err load_draft(struct apply *a, const struct draft_row *d, uint32
     enum sg_err err =
         store_must(a->rows, &key, store_get_members_at(a->rows, d->seal.file, from, a->arena, members));
     if (err == SG_OK && (from < members->first || from - members->first >= members->count)) {
-        err = store_corrupt(a->rows, &key, "the number of payments does not match the file's row");
+        err = store_corrupt(
+            a->rows, &key,
+            "the stored data is inconsistent: the number of payments does not match the file's record");
     }
     if (err == SG_OK && from > 0 && from == d->judged_count) {
         err = store_must(a->rows, &key,
@@ -725,7 +727,9 @@ enum sg_err apply_seal_step(struct apply *a)
     uint32_t from = !is_there ? 0 : names ? d.members_count : d.judged_count + d.marked_count;
     if (err == SG_NOTFOUND ||
         (err == SG_OK && (!is_there || from != c->seal_step.from || (names && (is_named || d.dropped))))) {
-        return apply_refuse(a, SG_CONFLICT, "this sealing step is out of order, and was ignored");
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "this sealing step is out of order, and was ignored. It changed no file or payment");
     }
     if (err != SG_OK || d.dropped) {
         return err == SG_OK ? clear_draft(a, &d) : err;

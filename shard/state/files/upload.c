@@ -65,13 +65,13 @@ static enum sg_err judge_staged(struct apply *a, const struct file_row *f, const
 {
     const struct command *c = a->command;
     if (c->file.attempt != f->attempt) {
-        *why = "a newer attempt has started";
+        *why = "a newer upload attempt has started";
         return SG_OK;
     }
     /* A claim of an older term is garbage once a newer leader acts: it may be
      * removed at the bank at any time, so it must never become the token. */
     if (f->claim_term != a->term) {
-        *why = "the attempt started in an older term";
+        *why = "the upload attempt started in an older Raft term, before the last leader election";
         return SG_OK;
     }
     bool is_sent;
@@ -85,7 +85,7 @@ static enum sg_err apply_staged(struct apply *a, struct file_row *f)
     struct attempt_row attempt;
     uint64_t number = a->command->file.attempt;
     if (f->state == FILE_STAGED && number == f->staged_attempt) {
-        return apply_same(a, "attempt %" PRIu64 " is already staged", number);
+        return apply_same(a, "upload attempt %" PRIu64 " is already staged", number);
     }
     if (f->state != FILE_CLAIMED || file_is_fenced(f)) {
         return upload_refuse(a, f, "record the staged copy");
@@ -134,7 +134,7 @@ static const char *uploaded_note(const struct file_row *f)
     case FILE_RESOLVES:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has a resolve");
+    check_failed(__FILE__, __LINE__, "internal error: a stored file has an unknown resolution");
 }
 
 static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
@@ -147,8 +147,10 @@ static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
         return upload_refuse(a, f, "record the upload");
     }
     if (number != f->staged_attempt) {
-        return apply_refuse(a, SG_CONFLICT, "cannot record the upload: the staged attempt is %" PRIu64,
-                            f->staged_attempt);
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "cannot record the upload: the staged copy belongs to another upload attempt, %" PRIu64,
+            f->staged_attempt);
     }
     struct attempt_row attempt;
     enum sg_err err = file_get_attempt(a, f, number, &attempt);
@@ -183,13 +185,14 @@ static enum sg_err apply_abandoned(struct apply *a, struct file_row *f)
     uint64_t number = a->command->file.attempt;
     enum sg_err err = attempt_get(a->rows, f->seal.file, number, &attempt);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_CONFLICT, "cannot abandon the attempt: there is no such attempt");
+        return apply_refuse(a, SG_CONFLICT,
+                            "cannot abandon the upload attempt: the file has no such attempt");
     }
     if (err != SG_OK) {
         return err;
     }
     if (attempt.abandoned) {
-        return apply_same(a, "attempt %" PRIu64 " is already abandoned", number);
+        return apply_same(a, "upload attempt %" PRIu64 " is already abandoned", number);
     }
     if (f->state != FILE_STAGED || number != f->staged_attempt) {
         return upload_refuse(a, f, "abandon the attempt");
@@ -258,7 +261,7 @@ static enum sg_err apply_verified(struct apply *a, struct file_row *f)
         return upload_refuse(a, f, "record the verification");
     }
     if (f->verified) {
-        return apply_same(a, "the file is already verified");
+        return apply_same(a, "the file's upload is already verified, so nothing changed");
     }
     f->verified = true;
     enum sg_err err = clean_attempts(a, f->seal.file);
@@ -313,7 +316,7 @@ static enum sg_err apply_file_cancel(struct apply *a, struct file_row *f)
     case FILE_STATES:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has a state");
+    check_failed(__FILE__, __LINE__, "internal error: a stored file has an unknown state");
 }
 
 static enum sg_err apply_resolve(struct apply *a, struct file_row *f)
@@ -423,7 +426,8 @@ static enum sg_err apply_to(struct apply *a, struct file_row *f)
     case COMMAND_KINDS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a command about a file");
+    check_failed(__FILE__, __LINE__,
+                 "internal error: a command that is not about a file reached the upload code");
 }
 
 enum sg_err apply_file(struct apply *a)

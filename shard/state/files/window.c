@@ -75,7 +75,9 @@ enum sg_err apply_close(struct apply *a)
         return err;
     }
     if (!is_file_day(processing_day)) {
-        return apply_refuse(a, SG_INVALID, "the processing date is not in the years 2000 to 2099");
+        return apply_refuse(
+            a, SG_INVALID,
+            "the window was not closed, because its processing date is not in the years 2000 to 2099");
     }
     if (a->counters.settings_version == 0) {
         return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet. Try again");
@@ -124,7 +126,7 @@ static const char *missed_field(enum missed_outcome outcome)
     case MISSED_HELD:
         return "held";
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has an unknown outcome");
+    check_failed(__FILE__, __LINE__, "internal error: a decoded command has an unknown outcome");
 }
 
 /* A row only when the window will never close: otherwise CLOSE makes it. */
@@ -187,7 +189,8 @@ enum sg_err apply_window_done(struct apply *a)
     bool any = false;
     enum sg_err err = store_get_window(a->rows, id, &row);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "window %s was not closed", apply_window_text(a, id));
+        return apply_refuse(a, SG_NOTFOUND, "window %s was not closed, so it cannot be marked as sealed",
+                            apply_window_text(a, id));
     }
     if (err != SG_OK) {
         return err;
@@ -196,16 +199,16 @@ enum sg_err apply_window_done(struct apply *a)
         return apply_same(a, "window %s is already sealed", apply_window_text(a, id));
     }
     if (row.state != WINDOW_CLOSED) {
-        return apply_refuse(a, SG_CONFLICT, "window %s is %s", apply_window_text(a, id),
-                            window_state_name(row.state));
+        return apply_refuse(a, SG_CONFLICT, "window %s is %s, so it cannot be marked as sealed",
+                            apply_window_text(a, id), window_state_name(row.state));
     }
     err = store_get_window_settings(a->rows, &row, a->command->level, a->arena, &settings);
     struct draft_row draft;
     enum sg_err has_draft = err == SG_OK ? store_get_draft(a->rows, a->arena, &draft) : SG_NOTFOUND;
     if (has_draft == SG_OK) {
-        return apply_refuse(
-            a, SG_CONFLICT,
-            "a file is being sealed in steps, so this command must wait until the file is complete");
+        return apply_refuse(a, SG_CONFLICT,
+                            "a large file is still being built, so this command was refused. It can run once "
+                            "that file is complete");
     }
     err = has_draft == SG_NOTFOUND ? err : has_draft;
     if (err == SG_OK) {

@@ -114,7 +114,8 @@ enum sg_err apply_bulk(struct apply *a)
     }
     if (c->level < LEVEL_STATUS || c->bulk.reason.n == 0 ||
         (c->bulk.verdict != SCREEN_RELEASE && c->bulk.verdict != SCREEN_PAID_ELSEWHERE)) {
-        return apply_refuse(a, SG_INVALID, "a bulk command needs format version %u and a reason",
+        return apply_refuse(a, SG_INVALID,
+                            "a bulk command needs a reason (--reason) and Shardgate's format version %u",
                             LEVEL_STATUS);
     }
     if (!b.is_done) {

@@ -128,7 +128,8 @@ enum sg_err state_holds(struct rows *r, struct arena *a, struct hold_row **out, 
     while ((err = store_walk_next(&walk, &index, &value)) == SG_OK && *count < HOLDS_MAX) {
         struct state_key key = key_number(TABLE_HOLDS, index);
         struct hold_row *row = &(*out)[(*count)++];
-        err = store_decoded(r, &key, "hold row", hold_row_decode(arena_dup(a, value), a, row));
+        err = store_decoded(r, &key, "the stored record of a hold",
+                            hold_row_decode(arena_dup(a, value), a, row));
         if (err != SG_OK) {
             break;
         }
@@ -366,12 +367,13 @@ static enum sg_err judge_file(struct apply *a, uint64_t number, struct file_row 
     if (f->totals_of != 0) {
         return apply_refuse(a, SG_INVALID,
                             "this is the totals file of file %" PRIu64
-                            ", and waits for it. Hold that file instead",
+                            ", and is not uploaded before that file. Hold that file instead",
                             f->totals_of);
     }
     if (f->stays) {
-        return apply_refuse(a, SG_CONFLICT,
-                            "the file's stream has upload: never, so there is no upload to pause");
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "the file's stream is configured with 'upload: never', so there is no upload to pause");
     }
     err = can_wait(a->rows, f, good);
     *good = *good || file_is_held_with_window(f);

@@ -276,7 +276,8 @@ static enum sg_err release_expired(struct apply *a, struct release *r)
         i++;
     }
     if (i == r->holds_count || a->command->time_ms < r->holds[i].expires_ms) {
-        return apply_refuse(a, SG_CONFLICT, "no such hold has expired, so no uploads were resumed");
+        return apply_refuse(a, SG_CONFLICT,
+                            "the hold has not expired or no longer exists, so no uploads were resumed");
     }
     const struct hold_row *h = &r->holds[i];
     const struct hold_row *other = other_of(r, h);

@@ -94,7 +94,8 @@ enum sg_err dishonor_judge(struct apply *a, const struct settings *s, const stru
     *why = NULL;
     enum sg_err err = state_item(a->rows, t->dishonors, a->arena, item);
     if (err != SG_OK) {
-        *why = "dishonors: there is no such return";
+        *why =
+            "dishonors: there is no such return. 'shardgate returns list' shows the item numbers of returns";
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     err = is_dishonored(a->rows, item, a->arena, &before, &is_done);

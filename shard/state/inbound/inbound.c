@@ -184,7 +184,8 @@ static enum sg_err begin(struct apply *a)
     uint64_t first = 0;
     if (c->inbound.name.n == 0 || c->inbound.size_bytes == 0 ||
         c->inbound.size_bytes > INBOUND_SIZE_MAX_BYTES) {
-        return apply_refuse(a, SG_INVALID, "an inbound file needs a name and 1 to %u bytes",
+        return apply_refuse(a, SG_INVALID,
+                            "the inbound file was not stored: it needs a name and 1 to %u bytes",
                             INBOUND_SIZE_MAX_BYTES);
     }
     enum sg_err err = state_inbound_named(a->rows, c->inbound.dir, c->inbound.name, a->arena, &old);
@@ -231,7 +232,7 @@ static const char *judge_piece(const struct apply *a, const struct inbound_row *
         return "the data is not the next piece of a file that is being downloaded";
     }
     if (key < a->counters.key) {
-        return "a newer encryption key is in use";
+        return "a newer encryption key is in use than the one that encrypted the piece";
     }
     return c->inbound.data.n == wanted + (key == 0 ? 4 : CIPHER_OVERHEAD_BYTES)
                ? NULL
@@ -300,13 +301,13 @@ static enum sg_err never_begun(struct apply *a)
     struct inbound_row old = {.number = 0};
     struct inbound_row f = {.reason = apply_text(a, c->inbound.reason, REASON_SIZE_MAX)};
     if (c->inbound.name.n == 0) {
-        return apply_refuse(a, SG_INVALID, "an inbound file needs a name");
+        return apply_refuse(a, SG_INVALID, "an inbound file needs a name, so nothing was recorded");
     }
     enum sg_err err = state_inbound_named(a->rows, c->inbound.dir, c->inbound.name, a->arena, &old);
     if (err == SG_OK && old.state == INBOUND_FAILED && old.size_bytes == c->inbound.size_bytes &&
         old.changed_ms == c->inbound.changed_ms) {
         a->result.file = old.number;
-        return apply_same(a, "the file is already marked as failed");
+        return apply_same(a, "the inbound file is already marked as failed, so nothing changed");
     }
     if (err != SG_OK && err != SG_NOTFOUND) {
         return err;
@@ -320,7 +321,9 @@ static enum sg_err never_begun(struct apply *a)
 static enum sg_err failed(struct apply *a, struct inbound_row *f)
 {
     if (f->state != INBOUND_FETCHING) {
-        return apply_refuse(a, SG_CONFLICT, "inbound file %" PRIu64 " is not being downloaded", f->number);
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "inbound file %" PRIu64 " is not being downloaded, so it was not marked as failed", f->number);
     }
     f->reason = apply_text(a, a->command->inbound.reason, REASON_SIZE_MAX);
     enum sg_err err = end_without_bytes(a, f, INBOUND_FAILED);
@@ -330,7 +333,8 @@ static enum sg_err failed(struct apply *a, struct inbound_row *f)
 static enum sg_err removed(struct apply *a, struct inbound_row *f)
 {
     if (f->removed_ms != 0) {
-        return apply_same(a, "the bank's copy is already marked as removed");
+        return apply_same(
+            a, "the bank's copy of the inbound file is already marked as removed, so nothing changed");
     }
     f->removed_ms = a->command->time_ms > 0 ? a->command->time_ms : 1;
     return put(a, f);
@@ -404,7 +408,7 @@ enum sg_err apply_inbound(struct apply *a)
     case INBOUND_STEPS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has an unknown step");
+    check_failed(__FILE__, __LINE__, "internal error: a decoded command has an unknown step");
 }
 
 /* --- For those who understand them -------------------------------------------------------------------- */
@@ -460,7 +464,7 @@ static enum sg_err decode(struct rows *r, uint64_t number, struct span value, st
 {
     struct state_key key = key_number(TABLE_INBOUND, number);
     enum sg_err err = inbound_row_decode(value, a, out);
-    return store_decoded(r, &key, "inbound file row",
+    return store_decoded(r, &key, "the stored record of an inbound file",
                          err == SG_OK && out->number != number ? SG_INVALID : err);
 }
 
@@ -579,7 +583,7 @@ static enum sg_err read_piece(struct rows *r, const struct inbound_row *f, uint6
         return SG_OK;
     }
     if (value.n < CIPHER_OVERHEAD_BYTES) {
-        return store_corrupt(r, &key, "piece of an inbound file");
+        return store_corrupt(r, &key, "a stored piece of an inbound file is truncated");
     }
     uint8_t *text = bytes_extend(out, value.n - CIPHER_OVERHEAD_BYTES);
     err = r->keys == NULL
@@ -811,7 +815,8 @@ enum sg_err apply_rekey_inbound(struct apply *a)
                    c->rekey.data.n == piece_size(&f, c->rekey.from) + CIPHER_OVERHEAD_BYTES;
     if (!is_next) {
         return apply_refuse(a, SG_CONFLICT,
-                            "this is not the next piece to re-encrypt with key %u, so the step was ignored",
+                            "this is not the next piece of an inbound file to re-encrypt with key %u, so the "
+                            "step was ignored",
                             key);
     }
     struct state_key at = key_inbound_piece(f.number, c->rekey.from);

@@ -10,7 +10,7 @@ static enum sg_err item_of(struct rows *r, uint64_t number, struct span value, s
 {
     struct state_key key = key_number(TABLE_ITEMS, number);
     enum sg_err err = item_row_decode(value, a, out);
-    return store_decoded(r, &key, "inbound item row",
+    return store_decoded(r, &key, "the stored record of an inbound item",
                          err == SG_OK && out->number != number ? SG_INVALID : err);
 }
 

@@ -260,7 +260,7 @@ static enum sg_err act(struct matching *m, const struct command_item *i, uint64_
     case ITEM_KINDS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "an item about a payment has an unknown kind");
+    check_failed(__FILE__, __LINE__, "internal error: an inbound item about a payment has an unknown kind");
 }
 
 /* A payment that keeps its trace number had the same one in a file that was rejected. Which of the two comes back only a

@@ -53,7 +53,7 @@ const char *item_advice(const struct item_row *item)
     case ITEM_FAULT_UNREADABLE:
         return is_harmless(item->item.why)
                    ? "there is nothing to book. Ask the bank to fix its files, or tolerate this error with "
-                     "inbound_lenient"
+                     "the inbound_lenient setting"
                    : "check the line in the file, ask the bank what it should say, and book that manually";
     case ITEM_FAULT_UNKNOWN:
         return "search for the payment with 'shardgate transfers find --amount DOLLARS', or tell the bank "
@@ -212,7 +212,7 @@ enum sg_err apply_returns(struct apply *a)
                             f.number);
     }
     if (c->returns.upto.offset < f.read.offset || c->returns.upto.offset > f.size_bytes) {
-        return apply_refuse(a, SG_INVALID, "the position is outside inbound file %" PRIu64, f.number);
+        return apply_refuse(a, SG_INVALID, "the read position is outside inbound file %" PRIu64, f.number);
     }
     err = apply_items(a, &f);
     if (err != SG_OK || a->result.err != SG_OK) {

@@ -26,7 +26,7 @@ static enum sg_err review_file(struct apply *a)
     enum sg_err err = store_get_file(a->rows, c->review.number, a->arena, &f);
     err = err == SG_OK ? review_file_fate(a->rows, &f, c->review.money, a->arena, &fate) : err;
     if (err == SG_NOTFOUND || (err == SG_OK && fate == FATE_NOTHING)) {
-        return apply_same(a, "this file needs no action");
+        return apply_same(a, "this file needs no action, so its upload was neither stopped nor resumed");
     }
     if (err != SG_OK) {
         return err;
@@ -70,9 +70,10 @@ static enum sg_err announce(struct apply *a)
     struct span notice;
     enum sg_err err = open_item_get(a->rows, c->review.kind, c->review.number, a->arena, &item);
     if (err != SG_NOTFOUND) {
-        return err != SG_OK        ? err
-               : item.is_announced ? apply_same(a, "the open item is already announced")
-                                   : tell_opened(a, &item);
+        return err != SG_OK ? err
+               : item.is_announced
+                   ? apply_same(a, "the open item is already announced by an event, so nothing changed")
+                   : tell_opened(a, &item);
     }
     err = rows_get(a->rows, key_span(&key), &notice);
     if (err != SG_OK) {
@@ -147,8 +148,8 @@ enum sg_err apply_review(struct apply *a)
     if (c->level < LEVEL_STATUS || (needs_kind && c->review.kind == OPEN_NONE) ||
         c->review.number > UINT64_MAX >> 8) {
         return apply_refuse(a, SG_INVALID,
-                            "this command needs format version %u and an open item (see 'shardgate upgrade "
-                            "status' and 'shardgate open-items list')",
+                            "this command needs Shardgate's format version %u and a valid open item (see "
+                            "'shardgate upgrade status' and 'shardgate open-items list')",
                             LEVEL_STATUS);
     }
     switch (c->review.step) {
@@ -165,5 +166,5 @@ enum sg_err apply_review(struct apply *a)
     case REVIEW_STEPS:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has an unknown step");
+    check_failed(__FILE__, __LINE__, "internal error: a decoded command has an unknown step");
 }

@@ -89,10 +89,11 @@ static enum sg_err read_block(struct rows *r, const struct kv_cursor *c, struct 
                               struct block_row *out)
 {
     if (!key_number_of(rows_key(c), first)) {
-        return kv_corrupt(r->kv, KV_STATE, rows_key(c), "a stored key lacks its number");
+        return kv_corrupt(r->kv, KV_STATE, rows_key(c),
+                          "the key of a stored block of payments is damaged: it lacks its number");
     }
     struct state_key key = key_number(TABLE_BLOCKS, *first);
-    return store_decoded(r, &key, "block of payments", block_row_decode(c->value, a, out));
+    return store_decoded(r, &key, "a stored block of payments", block_row_decode(c->value, a, out));
 }
 
 /* Those that have left it, a bit each. *any: some have. */

@@ -23,7 +23,7 @@ static struct bucket bucket_of(struct counters_row *c, enum transfer_state state
     case TRANSFER_STATES:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a transfer's state");
+    check_failed(__FILE__, __LINE__, "internal error: a stored payment has an unknown state");
 }
 
 static void bucket_add(struct bucket b, struct cents amount)

@@ -310,7 +310,7 @@ enum sg_err state_file_number(struct rows *r, struct span name, uint64_t *file)
         return err;
     }
     if (value.n != 8) {
-        return store_corrupt(r, &key, "file name row");
+        return store_corrupt(r, &key, "the stored index of file names is damaged");
     }
     *file = be64_get(value.p);
     return SG_OK;

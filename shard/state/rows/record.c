@@ -31,12 +31,18 @@ enum sg_err store_decoded(struct rows *r, const struct state_key *key, const cha
     if (err == SG_OK) {
         return SG_OK;
     }
-    return err == SG_UNSUPPORTED ? state_newer(r, what, 0, SPAN_NONE) : store_corrupt(r, key, what);
+    if (err == SG_UNSUPPORTED) {
+        return state_newer(r, what, 0, SPAN_NONE);
+    }
+    char why[128];
+    (void)snprintf(why, sizeof why, "%.100s is damaged", what);
+    return store_corrupt(r, key, why);
 }
 
 enum sg_err store_must(struct rows *r, const struct state_key *key, enum sg_err err)
 {
-    return err == SG_NOTFOUND ? store_corrupt(r, key, "missing row") : err;
+    return err == SG_NOTFOUND ? store_corrupt(r, key, "a row that other stored data refers to is missing")
+                              : err;
 }
 
 enum sg_err store_mark(struct rows *r, struct state_key key, struct span value)

@@ -37,12 +37,13 @@ enum sg_err store_get_counters(struct rows *r, struct counters_row *out)
         bool any = false;
         *out = (struct counters_row){.next_seq = 1, .next_file = 1, .next_trace = 1, .next_event = 1};
         err = has_rows(r, &any);
-        return any ? store_corrupt(r, &key, "the counters row is missing") : err;
+        return any ? store_corrupt(r, &key, "the stored record of the shard's counters is missing") : err;
     }
     if (err != SG_OK) {
         return err;
     }
-    return store_decoded(r, &key, "counters row", counters_row_decode(value, out));
+    return store_decoded(r, &key, "the stored record of the shard's counters",
+                         counters_row_decode(value, out));
 }
 
 enum sg_err store_put_counters(struct rows *r, const struct counters_row *c)
@@ -146,7 +147,9 @@ static enum sg_err judge_missing(struct rows *r, const struct state_key *key, ui
     if (err != SG_OK) {
         return err;
     }
-    return is_there(&counters, number) ? store_corrupt(r, key, "missing row") : SG_NOTFOUND;
+    return is_there(&counters, number)
+               ? store_corrupt(r, key, "a row that other stored data refers to is missing")
+               : SG_NOTFOUND;
 }
 
 /* Transfers go with their files, in no order of their own. By its id the fold row knows. */
@@ -193,7 +196,7 @@ enum sg_err store_transfer_of(struct rows *r, uint64_t seq, struct span value, s
     if (err == SG_OK && out->seq != seq) {
         err = SG_INVALID;
     }
-    err = store_decoded(r, &key, "transfer row", err);
+    err = store_decoded(r, &key, "the stored record of a payment", err);
     return err == SG_OK ? follow_file(r, out) : err;
 }
 
@@ -267,7 +270,7 @@ enum sg_err store_content(struct rows *r, const struct transfer_row *row, struct
     enum sg_err err = transfer_decode(row->encoded, a, out);
     if (err == SG_OK && r->keys != NULL) {
         err = transfer_decrypt(out, r->keys, a);
-        return err == SG_NOKEY ? err : store_decoded(r, &key, "encrypted part of a payment", err);
+        return err == SG_NOKEY ? err : store_decoded(r, &key, "the encrypted part of a stored payment", err);
     }
     return store_decoded(r, &key, "transfer", err);
 }
@@ -293,7 +296,7 @@ enum sg_err store_get_fold(struct rows *r, struct span id, struct fold_row *out)
     if (err != SG_OK) {
         return err;
     }
-    return store_decoded(r, &key, "payment ID row", fold_row_decode(value, out));
+    return store_decoded(r, &key, "the stored record of a payment ID", fold_row_decode(value, out));
 }
 
 enum sg_err store_fold_content(struct rows *r, const struct fold_row *fold, struct digest *out)
@@ -340,7 +343,7 @@ static enum sg_err window_by_key(struct rows *r, const struct state_key *key, st
     if (err != SG_OK) {
         return err;
     }
-    return store_decoded(r, key, "window row", window_row_decode(value, out));
+    return store_decoded(r, key, "the stored record of a window", window_row_decode(value, out));
 }
 
 enum sg_err store_get_window(struct rows *r, const struct window_id *id, struct window_row *out)
@@ -356,7 +359,7 @@ enum sg_err store_window_of(struct rows *r, struct span tail, struct window_row 
 {
     struct state_key key = key_table(TABLE_WINDOWS);
     if (tail.n > 4 + WINDOW_NAME_SIZE_MAX) {
-        return store_corrupt(r, &key, "window index");
+        return store_corrupt(r, &key, "the stored index of windows is damaged");
     }
     memcpy(key.b + key.n, tail.p, tail.n);
     key.n += tail.n;
@@ -381,7 +384,7 @@ enum sg_err store_file_of(struct rows *r, uint64_t file, struct span value, stru
     if (err == SG_OK && out->seal.file != file) {
         err = SG_INVALID;
     }
-    return store_decoded(r, &key, "file row", err);
+    return store_decoded(r, &key, "the stored record of a file", err);
 }
 
 enum sg_err store_get_file(struct rows *r, uint64_t file, struct arena *a, struct file_row *out)
@@ -454,7 +457,8 @@ enum sg_err store_get_draft(struct rows *r, struct arena *a, struct draft_row *o
     }
     uint8_t *copy = arena_room(a, value.n);
     memcpy(copy, value.p, value.n);
-    return store_decoded(r, &key, "draft row", draft_row_decode(span_of(copy, value.n), a, out));
+    return store_decoded(r, &key, "the stored record of a partly built file",
+                         draft_row_decode(span_of(copy, value.n), a, out));
 }
 
 enum sg_err store_put_draft(struct rows *r, const struct draft_row *row)
@@ -480,7 +484,8 @@ enum sg_err store_get_promise(struct rows *r, struct span stream, struct arena *
     }
     uint8_t *copy = arena_room(a, value.n);
     memcpy(copy, value.p, value.n);
-    return store_decoded(r, &key, "promise row", promise_row_decode(span_of(copy, value.n), a, out));
+    return store_decoded(r, &key, "the stored record of the endpoint's class",
+                         promise_row_decode(span_of(copy, value.n), a, out));
 }
 
 enum sg_err store_put_promise(struct rows *r, const struct promise_row *row)
@@ -499,7 +504,8 @@ enum sg_err store_get_proposal(struct rows *r, uint64_t number, struct arena *a,
     if (err != SG_OK) {
         return err;
     }
-    return store_decoded(r, &key, "proposal row", proposal_row_decode(arena_dup(a, value), a, out));
+    return store_decoded(r, &key, "the stored record of a proposal",
+                         proposal_row_decode(arena_dup(a, value), a, out));
 }
 
 enum sg_err store_put_proposal(struct rows *r, const struct proposal_row *row)
@@ -517,7 +523,7 @@ static enum sg_err members_of(struct rows *r, struct span key, struct span value
 {
     bool is_first = key.n == 9;
     if (value.n % 8 != 0 || value.n / 8 > SEAL_MEMBERS_MAX || (!is_first && key.n != 17)) {
-        return kv_corrupt(r->kv, KV_STATE, key, "members row");
+        return kv_corrupt(r->kv, KV_STATE, key, "the stored list of a file's payments is damaged");
     }
     *out = (struct members_row){.first = is_first ? 0 : be64_get(key.p + 9), .count = value.n / 8};
     out->seqs = arena_array(a, out->count, sizeof(*out->seqs));
@@ -607,7 +613,7 @@ enum sg_err store_get_modifiers(struct rows *r, struct day day, uint64_t *mask)
         return err == SG_NOTFOUND ? SG_OK : err;
     }
     if (value.n != 8) {
-        return store_corrupt(r, &key, "modifiers row");
+        return store_corrupt(r, &key, "the stored record of used file ID modifiers is damaged");
     }
     *mask = be64_get(value.p);
     return SG_OK;
@@ -631,5 +637,5 @@ enum sg_err store_event_of(struct rows *r, uint64_t cursor, struct span value, s
     if (err == SG_OK && out->cursor != cursor) {
         err = SG_INVALID;
     }
-    return store_decoded(r, &key, "event row", err);
+    return store_decoded(r, &key, "the stored record of an event", err);
 }

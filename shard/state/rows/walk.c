@@ -39,7 +39,8 @@ static enum sg_err next_row(struct store_walk *w, uint64_t *number, struct span 
         return err;
     }
     if (!key_number_of(rows_key(&w->cursor), number)) {
-        return kv_corrupt(w->rows->kv, KV_STATE, rows_key(&w->cursor), "a stored key lacks its number");
+        return kv_corrupt(w->rows->kv, KV_STATE, rows_key(&w->cursor),
+                          "the key of a stored record is damaged: it lacks its number");
     }
     *value = w->cursor.value;
     return SG_OK;

@@ -156,7 +156,7 @@ static const char *record_rejected_refusal(const struct payment_facts *f, enum p
                                            struct arena *a)
 {
     if (f->has_noc || f->has_return_exception) {
-        return "a return or a NOC shows that the bank has forwarded it";
+        return "a return or a NOC shows that the bank has forwarded it to the receiving bank";
     }
     return record_accepted_refusal(f, s, a);
 }
@@ -201,7 +201,7 @@ static const char *resend_refusal(const struct payment_facts *f, enum payment_st
         return "the bank has confirmed that it has the file, and could pay it twice";
     }
     return file->is_forwarded || (file->is_echoed && !is_rejected)
-               ? "the bank has reported payments in it, so it has them and could pay them twice"
+               ? "the bank has reported payments in this file, so it has them and could pay them twice"
                : NULL;
 }
 
@@ -236,81 +236,86 @@ static const char *waiting_refusal(const struct payment_facts *f, enum payment_s
 static const char *release_refusal(const struct payment_facts *f, enum payment_status s, struct arena *a)
 {
     return f->state == TRANSFER_PENDING
-               ? "no operator or rule holds it. 'shardgate transfers show' says what it waits for"
+               ? "no operator or rule has put it on hold. 'shardgate transfers show' says what it waits for"
                : waiting_refusal(f, s, a);
 }
 
 const struct action_rule action_rules[ACTIONS] = {
     [ACTION_HOLD] = {"hold", IN(SCHEDULED) | IN(HELD) | IN(UNKNOWN),
-                     "It is in no file, and its window has not closed.", waiting_refusal},
+                     "The payment is not in a file yet, and its window has not closed.", waiting_refusal},
     [ACTION_RELEASE] = {"release", IN(HELD) | IN(UNKNOWN),
-                        "An operator, a rule, screening or a restore holds it.", release_refusal},
+                        "An operator, a rule, screening or a restore has put the payment on hold.",
+                        release_refusal},
     [ACTION_CANCEL] = {"cancel", IN(SCHEDULED) | IN(HELD) | IN(UNKNOWN) | IN(REJECTED),
-                       "It is in no file, and its window has not closed; or it is rejected, and is then "
-                       "never requeued or resent.",
+                       "The payment is not in a file yet, and its window has not closed. A rejected payment "
+                       "can also be canceled, and is then never requeued or resent.",
                        waiting_refusal},
-    [ACTION_REVERSE] =
-        {"reverse", AT_BANK,
-         "It has no reversal, retry or dishonor. The reversal leaves within five banking days of "
-         "settlement, and is never dated before the payment. If the bank has both files of a requeued "
-         "payment, the newer entry may be reversed.",
-         reverse_refusal},
+    [ACTION_REVERSE] = {"reverse", AT_BANK,
+                        "The payment has no reversal, retry or dishonor. The reversal must be sent within "
+                        "five banking days of settlement, and is never dated before the payment. If the bank "
+                        "has both files of a requeued payment, the newer entry may be reversed.",
+                        reverse_refusal},
     [ACTION_RETRY] =
         {"retry", IN(RETURNED) | AT_BANK,
-         "It and each earlier retry were returned with R01 or R09, or with R08 and the retry has `consent`; "
-         "only a shard that fetches no returns "
-         "takes "
-         "the submitter's word. At most two retries. It has no dishonor, reversal or correction.",
+         "The payment and each earlier retry were returned with R01 or R09, or with R08 if the retry has "
+         "`consent`. A shard that does not download returns trusts the submitter on this. At most two "
+         "retries are allowed. The payment has no dishonor, reversal or correction.",
          retry_refusal},
-    [ACTION_CORRECT] = {"correct", AT_BANK | IN(REVERSED) | IN(RETURNED),
-                        "It has a NOC, or was returned with R11. A returned payment is paid again once, and "
-                        "not after a dishonor or a return for lack "
-                        "of funds or authorization.",
-                        correct_refusal},
+    [ACTION_CORRECT] =
+        {"correct", AT_BANK | IN(REVERSED) | IN(RETURNED),
+         "The payment has a NOC, or was returned with R11. A returned payment can be corrected only once, "
+         "and not after a dishonor or a return for lack of funds or authorization.",
+         correct_refusal},
     [ACTION_DISHONOR] = {"dishonor its return", IN(RETURNED),
-                         "It has no retry or correction. The code agrees with the known facts.",
+                         "The payment has no retry or correction. The dishonor code fits the return: for "
+                         "example, R68 needs a late return.",
                          dishonor_refusal},
     [ACTION_DISHONOR_EXCEPTION] = {"dishonor a return that is an exception", ~0u,
-                                   "It has no retry or correction.", dishonor_refusal},
+                                   "The payment has no retry or correction.", dishonor_refusal},
     [ACTION_REQUEUE] = {"requeue", IN(REJECTED), "", NULL},
-    [ACTION_REQUEUE_REPORTED] =
-        {"requeue with `--reason`, or with `--entries` after a rejection", AT_BANK | IN(UNKNOWN),
-         "No acceptance, return or NOC is recorded. Without an answer from the bank, at most two "
-         "banking days after settlement.",
-         requeue_reported_refusal},
-    [ACTION_RESEND] = {"resend its file", AT_BANK | IN(REJECTED) | IN(UNKNOWN),
-                       "Nothing shows that the bank has the file, and no payment of it was requeued.",
-                       resend_refusal},
+    [ACTION_REQUEUE_REPORTED] = {"requeue with `--reason`, or with `--entries` after a rejection",
+                                 AT_BANK | IN(UNKNOWN),
+                                 "No acceptance, return or NOC is recorded for the payment. If the bank has "
+                                 "not answered, at most two banking days have passed since settlement.",
+                                 requeue_reported_refusal},
+    [ACTION_RESEND] =
+        {"resend its file", AT_BANK | IN(REJECTED) | IN(UNKNOWN),
+         "Nothing shows that the bank has the file, and none of the file's payments was requeued.",
+         resend_refusal},
     [ACTION_RECORD_ACCEPTED] = {"record that the bank accepted it", ANSWERABLE | IN(RETURNED),
-                                "Its file is uploaded.", record_accepted_refusal},
+                                "The payment's file is uploaded.", record_accepted_refusal},
     [ACTION_RECORD_REJECTED] = {"record that the bank rejected it", ANSWERABLE,
-                                "Its file is uploaded, and it has no return or NOC.",
+                                "The payment's file is uploaded, and the payment has no return or NOC.",
                                 record_rejected_refusal},
-    [ACTION_FOLLOW_PRENOTE] =
-        {"send a payment that waits for it as a prenote", AT_BANK,
-         "Its return period has ended. With `prenote_wait: 1`, it is enough that it is in a file.", NULL},
-    [ACTION_TAKE] = {"take its file for delivery by hand", IN(SENDING), "A staged copy is withdrawn first.",
-                     NULL},
-    [ACTION_RECORD_DELIVERY] = {"record that its file was delivered",
-                                IN(SENDING) | IN(HELD) | IN(UNKNOWN) | IN(CANCELLED),
-                                "The file is taken, on hold or canceled, or its stream uploads nothing.",
-                                record_delivery_refusal},
+    [ACTION_FOLLOW_PRENOTE] = {"send a payment that waits for it as a prenote", AT_BANK,
+                               "The prenote's return period has ended. With `prenote_wait: 1`, the prenote "
+                               "only has to be in a file.",
+                               NULL},
+    [ACTION_TAKE] =
+        {"take its file for delivery by hand", IN(SENDING),
+         "If a copy of the file is in the bank's staging directory, Shardgate withdraws that copy first.",
+         NULL},
+    [ACTION_RECORD_DELIVERY] =
+        {"record that its file was delivered", IN(SENDING) | IN(HELD) | IN(UNKNOWN) | IN(CANCELLED),
+         "The file is taken for delivery by hand, on hold or canceled, or its stream has `upload: never`.",
+         record_delivery_refusal},
     [ACTION_PAID_ELSEWHERE] = {"record it as paid elsewhere", IN(HELD) | IN(UNKNOWN) | IN(CANCELLED),
-                               "It is in no file, or its file was canceled.", paid_elsewhere_refusal},
+                               "The payment is not in a file, or its file was canceled.",
+                               paid_elsewhere_refusal},
 };
 
 static const char *unknown_advice(const struct payment_facts *f)
 {
     if (f->is_restored) {
-        return "A restore has held it. Ask the bank, then use 'shardgate transfers release' or 'transfers "
-               "mark-paid'";
+        return "A restore put it on hold, because it may already have been sent. Ask the bank, then use "
+               "'shardgate transfers release' or 'transfers mark-paid'";
     }
     if (f->is_former_file_accepted) {
         return f->state != TRANSFER_SEALED
-                   ? "The bank now has the file that it was requeued from. If that was paid, use "
-                     "'shardgate transfers mark-paid'; if not, use 'shardgate files answer'"
-                   : "The bank also has the file that it was requeued from. Ask the "
-                     "bank, and reverse it if it was paid twice";
+                   ? "The bank now has the earlier file that this payment was requeued from. If that file "
+                     "was paid, use 'shardgate transfers mark-paid'; if not, use 'shardgate files answer'"
+                   : "The bank also has the earlier file that this payment was requeued from. Ask the bank, "
+                     "and reverse the payment if it was paid twice";
     }
     if (f->has_return_exception) {
         return "An exception says that it was returned. Resolve that first ('shardgate exceptions list')";
@@ -380,9 +385,10 @@ const char *action_dishonor_code_refusal(struct span code, const struct item_row
         return "as: R68 is for a late return, and this one came in time";
     }
     if (span_is(code, "R67") && is_ordinary) {
-        return "as: R67 is for a duplicate return, and this is the payment's first";
+        return "as: R67 is for a duplicate return, and this is the payment's first return";
     }
     return span_is(code, "R62") && !is_reversal && !payment_is_live(f->reversal)
-               ? "as: R62 is for a return that crosses a reversal, and this payment has none"
+               ? "as: R62 is for a payment that was both returned and reversed, and this payment has no "
+                 "reversal"
                : NULL;
 }

@@ -235,7 +235,7 @@ enum sg_err apply_cancel(struct apply *a)
     case TRANSFER_STATES:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded row has an unknown state");
+    check_failed(__FILE__, __LINE__, "internal error: a stored payment has an unknown state");
 }
 
 /* --- Held, let go, refused ----------------------------------------------------------- */
@@ -443,8 +443,10 @@ static enum sg_err record_paid(struct apply *a, struct transfer_row *row, struct
     const char *why = NULL;
     bool is_taken = false;
     if (a->command->level < LEVEL_STATUS) {
-        return apply_refuse(a, SG_INVALID, "recording a payment as paid needs format version %u",
-                            LEVEL_STATUS);
+        return apply_refuse(
+            a, SG_INVALID,
+            "recording a payment as paid needs Shardgate's format version %u. Run 'shardgate upgrade status'",
+            LEVEL_STATUS);
     }
     if (row->is_paid_elsewhere) {
         return apply_same(a, "the payment is already recorded as paid elsewhere");
@@ -512,7 +514,7 @@ static enum sg_err decide_held(struct apply *a, struct transfer_row *row, struct
     case SCREEN_PAID_ELSEWHERE:
         break;
     }
-    check_failed(__FILE__, __LINE__, "a decoded command has an unknown verdict");
+    check_failed(__FILE__, __LINE__, "internal error: a decoded command has an unknown verdict");
 }
 
 /* Refuse what the table of actions does not allow for a payment that is pending or canceled. */
@@ -684,9 +686,9 @@ enum sg_err apply_quarantine(struct apply *a)
     }
     enum sg_err has_draft = err == SG_OK ? store_get_draft(a->rows, a->arena, &draft) : SG_NOTFOUND;
     if (has_draft == SG_OK) {
-        return apply_refuse(
-            a, SG_CONFLICT,
-            "a file is being sealed in steps, so this command must wait until the file is complete");
+        return apply_refuse(a, SG_CONFLICT,
+                            "a large file is still being built, so this command was refused. It can run once "
+                            "that file is complete");
     }
     err = has_draft == SG_NOTFOUND ? err : has_draft;
     err = err == SG_OK ? store_get_window_settings(a->rows, &w, c->level, a->arena, &settings) : err;

@@ -15,7 +15,8 @@ static enum sg_err ledger_of(struct rows *r, uint64_t quarter, struct span value
 {
     struct state_key key = key_number(TABLE_LEDGER, quarter);
     enum sg_err err = ledger_row_decode(value, out);
-    return store_decoded(r, &key, "ledger row", err == SG_OK && out->quarter != quarter ? SG_INVALID : err);
+    return store_decoded(r, &key, "a stored ledger record",
+                         err == SG_OK && out->quarter != quarter ? SG_INVALID : err);
 }
 
 static enum sg_err ledger_put(struct rows *r, const struct ledger_row *row)

@@ -58,7 +58,7 @@ static const char *kind_fault(const struct transfer *t, const struct transfer *o
         return original->prenote ? NULL : "the named payment is not a prenote";
     }
     if (original->amount.n == 0 && !is_correction(t)) {
-        return "the original payment moved no money";
+        return "the original payment moved no money, so there is nothing to reverse or retry";
     }
     if (sec_is_passed(original->sec)) {
         return "Shardgate passes entries of the original's SEC code through unchanged, and cannot reverse "
@@ -79,7 +79,8 @@ static const char *kind_fault(const struct transfer *t, const struct transfer *o
         return "only a returned debit can be retried. Submit the credit as a new payment";
     }
     return sec_rules(original->sec)->description != NULL
-               ? "a re-presented check has its own description. Submit it as a new payment"
+               ? "a re-presented check cannot be retried, because a retry needs the description RETRY PYMT "
+                 "and its SEC code requires another. Submit it as a new payment"
                : NULL;
 }
 
@@ -255,9 +256,9 @@ enum sg_err reversal_fill(struct rows *r, struct transfer *t, struct arena *a, s
     if (is_correction(t)) {
         err = take_correction(r, &row, &original, a, out);
         if (err == SG_OK && t->amount.n == 0 && row.returned == 0) {
-            rejection_add(
-                out, FIELD_AMOUNT,
-                "amount: the payment named in corrects was paid, so give the amount of the next payment");
+            rejection_add(out, FIELD_AMOUNT,
+                          "amount: the payment named in corrects was paid, and its amount is not copied, so "
+                          "give the amount of the next payment");
             err = SG_INVALID;
         }
         if (err != SG_OK) {
@@ -366,7 +367,8 @@ static enum sg_err company_fault(struct apply *a, const struct settings *s, stru
     const struct originator_settings *then = settings_originator(&past->settings, t->originator);
     const struct originator_settings *now = settings_originator(s, t->originator);
     if (then == NULL || now == NULL || !span_eq(then->company_id, now->company_id)) {
-        *why = "the originator's company_id has changed since the original was paid";
+        *why = "the originator's company_id has changed since the original was paid, so the receiving bank "
+               "could not match this entry to it";
     }
     return SG_OK;
 }
@@ -423,7 +425,8 @@ static enum sg_err corrected_fault(struct apply *a, const struct transfer_row *r
     const struct ach_reason *reason = err == SG_OK ? ach_reason_of(item.item.reason) : NULL;
     err = err == SG_OK || err == SG_NOTFOUND ? live_index(a, row->corrected_by, &corrected) : err;
     if (reason != NULL && reason->may_retry) {
-        *why = "the original was returned for lack of funds. Retry it with the field retries instead";
+        *why = "the original was returned for lack of funds. Retry it with the field retries instead of "
+               "corrects";
     } else if (reason != NULL && reason->is_unauthorized) {
         *why = "the original was returned as unauthorized. The receiver must authorize a new payment first";
     } else if (corrected > row->returned_index) { /* Those before it were next ones. */
@@ -645,8 +648,8 @@ enum sg_err reversal_stream(struct rows *r, const struct settings *s, const stru
     if (taken != NULL && taken->stays && !file.stays) {
         *why = arena_printf(a,
                             "the payment would go into stream " SPAN_FMT
-                            ", which has upload: never, and would not reach the bank. Configure a stream "
-                            "that uploads it, and submit it again",
+                            ", which is configured with 'upload: never', and would not reach the bank. "
+                            "Configure a stream that uploads it, and submit it again",
                             SPAN_ARG(taken->name));
     }
     *stream = file.seal.stream;

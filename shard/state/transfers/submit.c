@@ -436,7 +436,8 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     }
     held = held.n == 0 && is_to_be_screened(s, t, held) ? span_str(HELD_FOR_SCREENING) : held;
     if (!counters_accept(&a->counters, t->side, t->amount)) {
-        reject(result, REJECT_RULE, FIELD_AMOUNT, "amount: the shard's all-time total would overflow");
+        reject(result, REJECT_RULE, FIELD_AMOUNT,
+               "amount: the shard's all-time total would overflow, so the payment was not accepted");
         return SG_OK;
     }
     s->count++;

@@ -70,7 +70,9 @@ enum sg_err waiting_write(struct apply *a)
         int64_t debit = m.debit.n + w->cents[SIDE_DEBIT];
         int64_t credit = m.credit.n + w->cents[SIDE_CREDIT];
         if (count < 0 || debit < 0 || credit < 0) {
-            return store_corrupt(a->rows, &key, "a stream's total of pending payments would be negative");
+            return store_corrupt(
+                a->rows, &key,
+                "the stored data is inconsistent: a stream's total of pending payments would be negative");
         }
         be64_put(value, (uint64_t)count);
         be64_put(value + 8, (uint64_t)debit);
