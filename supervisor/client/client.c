@@ -311,7 +311,7 @@ static bool try_node(struct effort *e, struct client_node *n)
         say(e, SG_UNKNOWN, text);
         err = SG_UNKNOWN;
     } else if (err == SG_TOOBIG) {
-        say(e, SG_TOOBIG, "the request exceeds the size limit. Split it");
+        say(e, SG_TOOBIG, "the request exceeds the size limit. Split it into smaller requests");
         node_give(e->client, n, false);
         return true;
     } else if (err == SG_UNAVAILABLE) {

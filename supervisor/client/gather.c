@@ -218,8 +218,8 @@ static void ask(const struct gather *g, const struct gather_batch *b, struct tra
     enum sg_err err = g->call(g->client, &request, a, reply);
     if (err == SG_OK && reply->results_count != b->count) {
         reply->err = SG_UNKNOWN;
-        reply->text =
-            span_str("the node returned the wrong number of results. Submit again with the same IDs");
+        reply->text = span_str("the node returned the wrong number of results, so the outcome is unknown. "
+                               "Submit again with the same IDs; no payment is accepted twice");
     }
 }
 

@@ -252,7 +252,7 @@ static const char *convert(const struct shardgate_transfer *from, struct arena *
     *to = (struct transfer){.addenda = NULL};
     convert_plain(from, to);
     if (from->addenda_count > TRANSFER_ADDENDA_MAX) {
-        return "the payment has too many addenda";
+        return "the payment has too many addenda (addenda_count is over 9,999)";
     }
     to->addenda = arena_array(a, from->addenda_count, sizeof(*to->addenda));
     for (size_t i = 0; i < from->addenda_count; i++) {

@@ -362,7 +362,9 @@ static void tell_unused_lanes(const struct daemon *d)
         (void)snprintf(path, sizeof path, "%s/lane-%zu", d->config->data_dir, i);
         if (access(path, F_OK) == 0) {
             LOG(LANE_UNUSED, &scope,
-                "dir=%s remedy=\"remove it: it is left over from a run with more lanes\"", LOG_TEXT(path));
+                "dir=%s remedy=\"remove this unused directory: it is left over from a run with a higher "
+                "lanes setting\"",
+                LOG_TEXT(path));
         }
     }
 }

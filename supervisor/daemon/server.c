@@ -319,7 +319,7 @@ static void on_message(struct stream *stream, struct span message)
     size_t head = head_size(message);
     bool is_first = !c->has_asked;
     if (head == 0 || message.n - head > REQUEST_SIZE_MAX_BYTES) {
-        stream_close(stream, "a request has no ID or exceeds the size limit");
+        stream_close(stream, "the client sent a request that has no request ID or exceeds the size limit");
         return;
     }
     struct span request = span_of(message.p + head, message.n - head);

@@ -91,13 +91,17 @@ static enum sg_err fill(const struct lmdb_pages *old, struct disk *journal, stru
     struct kv_txn *txn;
     enum sg_err err = kv_begin(kv, true, &txn);
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "cannot write to the new store");
+        (void)snprintf(
+            why, why_size,
+            "cannot write to the new store that replaces the damaged one. Check the disk and its free space");
         return err;
     }
     err = remains_copy(old, journal, kv, txn, &remains, why, why_size);
     err = err == SG_OK ? names_check(kv, txn, &remains, why, why_size) : err;
     if (err == SG_OK) {
-        (void)snprintf(why, why_size, "cannot write to the new store");
+        (void)snprintf(
+            why, why_size,
+            "cannot write to the new store that replaces the damaged one. Check the disk and its free space");
         err = groups_write(kv, txn, &remains, damage);
     }
     *groups_count = remains.count;
@@ -240,7 +244,9 @@ enum sg_err store_open(const struct lmdb_options *options, const char *node, str
 {
     struct names names;
     if (!names_make(options->dir, &names)) {
-        (void)snprintf(why, why_size, "%.80s...: the path is too long", options->dir);
+        (void)snprintf(why, why_size,
+                       "%.80s...: the path is too long. Set a shorter data_dir in the node file",
+                       options->dir);
         return SG_IO;
     }
     bool is_suspect = access(names.suspect, F_OK) == 0;

@@ -99,17 +99,26 @@ static bool try_life(struct trial *t)
            rename_it(t, "rename a nonexistent name", staged, delivered, SHARDGATE_BANK_ABSENT) &&
            create(t, "create a file", staged, LARGE_BYTES, SHARDGATE_BANK_DONE) &&
            look(t, "look up a new file", staged, SHARDGATE_BANK_DONE, LARGE_BYTES) &&
-           create(t, "promise 1: create an existing name", staged, 5, SHARDGATE_BANK_EXISTS) &&
-           look(t, "promise 1: look up a file after a second create", staged, SHARDGATE_BANK_DONE,
-                LARGE_BYTES) &&
+           create(t, "checking that create never overwrites, promise 1: create an existing name", staged, 5,
+                  SHARDGATE_BANK_EXISTS) &&
+           look(t, "checking that create never overwrites, promise 1: look up a file after a second create",
+                staged, SHARDGATE_BANK_DONE, LARGE_BYTES) &&
            rename_it(t, "rename into drop_dir", staged, delivered, SHARDGATE_BANK_DONE) &&
-           look(t, "promise 2: look up the old name", staged, SHARDGATE_BANK_ABSENT, 0) &&
-           look(t, "promise 2: look up the new name", delivered, SHARDGATE_BANK_DONE, LARGE_BYTES) &&
+           look(t, "checking that rename is atomic, promise 2: look up the old name", staged,
+                SHARDGATE_BANK_ABSENT, 0) &&
+           look(t, "checking that rename is atomic, promise 2: look up the new name", delivered,
+                SHARDGATE_BANK_DONE, LARGE_BYTES) &&
            create(t, "create an empty file", second, 0, SHARDGATE_BANK_DONE) &&
-           rename_it(t, "promise 2: rename to an existing name", second, delivered, SHARDGATE_BANK_EXISTS) &&
-           look(t, "promise 2: look up the file that must not be replaced", delivered, SHARDGATE_BANK_DONE,
-                LARGE_BYTES) &&
-           look(t, "promise 2: look up the file that could not be renamed", second, SHARDGATE_BANK_DONE, 0) &&
+           rename_it(t, "checking that rename never overwrites, promise 2: rename to an existing name",
+                     second, delivered, SHARDGATE_BANK_EXISTS) &&
+           look(
+               t,
+               "checking that rename never overwrites, promise 2: look up the file that must not be replaced",
+               delivered, SHARDGATE_BANK_DONE, LARGE_BYTES) &&
+           look(
+               t,
+               "checking that rename never overwrites, promise 2: look up the file that could not be renamed",
+               second, SHARDGATE_BANK_DONE, 0) &&
            remove_it(t, "remove a file", second, SHARDGATE_BANK_DONE) &&
            remove_it(t, "remove a delivered file", delivered, SHARDGATE_BANK_DONE) &&
            look(t, "look up a removed file", delivered, SHARDGATE_BANK_ABSENT, 0);
@@ -143,7 +152,8 @@ static bool try_reading(struct trial *t)
         int answer = t->e->list(t->e->impl, t->staging, on_name, &search, why);
         (void)expect(t, "list staging_dir", answer, SHARDGATE_BANK_DONE, why);
         if (t->what[0] == '\0' && search.found_count != 1) {
-            (void)snprintf(t->what, sizeof t->what, "list: an existing file is listed %u times",
+            (void)snprintf(t->what, sizeof t->what,
+                           "list: an existing file is listed %u times, but the callback must list it once",
                            search.found_count);
         }
     }
@@ -195,7 +205,8 @@ static bool judge(struct trial *t, const char *what, const struct racer *racers)
         }
     }
     if (winner == NULL) {
-        (void)snprintf(t->what, sizeof t->what, "%s: the name was free, but every caller failed", what);
+        (void)snprintf(t->what, sizeof t->what,
+                       "%s: the name was free, but every caller failed. Exactly one must succeed", what);
         return false;
     }
     return look(t, what, winner->to, SHARDGATE_BANK_DONE, winner->size);
@@ -207,7 +218,8 @@ static bool try_race(struct trial *t, bool renames)
     pthread_barrier_t start;
     char name[NAME_ROOM];
     const char *what =
-        renames ? "promise 2: concurrent renames to one name" : "promise 1: concurrent creates of one name";
+        renames ? "checking that only one rename succeeds, promise 2: concurrent renames to one name"
+                : "checking that only one create succeeds, promise 1: concurrent creates of one name";
     name_it(t, 4, name);
     const struct shardgate_file wanted = {renames ? t->drop : t->staging, name};
     CHECK(pthread_barrier_init(&start, NULL, RACERS) == 0);
@@ -229,10 +241,15 @@ static bool try_race(struct trial *t, bool renames)
     bool is_good = t->what[0] == '\0' && judge(t, what, racers);
     for (unsigned i = 0; renames && i < RACERS; i++) {
         int left = racers[i].answer == SHARDGATE_BANK_DONE ? SHARDGATE_BANK_ABSENT : SHARDGATE_BANK_DONE;
-        is_good =
-            remove_it(t, "promise 2: remove the files that lost the rename", racers[i].from, left) && is_good;
+        is_good = remove_it(t,
+                            "checking that only one rename succeeds, promise 2: remove the source files "
+                            "after concurrent renames",
+                            racers[i].from, left) &&
+                  is_good;
     }
-    return remove_it(t, "remove the contested file", wanted, SHARDGATE_BANK_DONE) && is_good;
+    return remove_it(t, "remove the file left by the concurrent creates or renames", wanted,
+                     SHARDGATE_BANK_DONE) &&
+           is_good;
 }
 
 /* --- All of it ---------------------------------------------------------------------------------------- */
@@ -259,7 +276,8 @@ int shardgate_endpoint_check(const struct shardgate_endpoint *endpoint, const ch
     if (endpoint->struct_size < sizeof *endpoint || endpoint->create == NULL || endpoint->look == NULL ||
         endpoint->rename == NULL || endpoint->remove == NULL) {
         return public_fail(error, SG_INVALID,
-                           "the endpoint is missing struct_size, create, look, rename or remove");
+                           "the endpoint is missing struct_size, create, look, rename or remove. Set all of "
+                           "them in struct shardgate_endpoint");
     }
     CHECK(getrandom(&token, sizeof token, 0) == (ssize_t)sizeof token);
     (void)snprintf(t.token, sizeof t.token, "%016llx", (unsigned long long)token);

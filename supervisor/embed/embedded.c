@@ -250,7 +250,8 @@ static const char *options_wrong(const struct shardgate_node_options *o)
             (const void *)((const char *)o->endpoints + i * o->endpoints->struct_size);
         if (o->endpoints->struct_size < ENDPOINT_SIZE_MIN || e->name == NULL || e->create == NULL ||
             e->look == NULL || e->rename == NULL || e->remove == NULL) {
-            return "an endpoint is missing struct_size, name, create, look, rename or remove";
+            return "an endpoint is missing struct_size, name, create, look, rename or remove. Set all of "
+                   "them in struct shardgate_endpoint";
         }
     }
     return NULL;

@@ -171,7 +171,8 @@ static size_t on_head(void *impl, struct http_exchange *x)
     } else if (err != SG_OK) {
         http_fail(v, err, "%s", why);
     } else if (is_strange_page(v)) {
-        http_fail(v, SG_REFUSED, "cross-site requests are not allowed. Use the node's own address");
+        http_fail(v, SG_REFUSED,
+                  "cross-site requests are not allowed. Open the page at the node's own address");
     } else if (!is_of_type(v)) {
         (void)snprintf(why, sizeof why, "the request needs the header 'Content-Type: %s'",
                        http_route_type(v->route));

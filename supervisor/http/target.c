@@ -62,7 +62,7 @@ static bool read_path(struct span path, struct arena *a, struct http_target *out
         }
         out->is_folder = path.n == 0 && !is_last;
         if (out->parts_count == HTTP_PARTS_MAX) {
-            return refuse(why, "the path has too many segments");
+            return refuse(why, "the path has too many segments. '/v1' lists the routes");
         }
         if (!unescape(piece, false, a, &out->parts[out->parts_count++], why)) {
             return false;
@@ -81,7 +81,7 @@ static bool read_args(struct span query, struct arena *a, struct http_target *ou
             continue; /* "?a=1&&b=2" */
         }
         if (out->args_count == REQUEST_ARGS_MAX) {
-            return refuse(why, "the query string has too many arguments");
+            return refuse(why, "the query string has too many arguments (the limit is 32)");
         }
         if (!unescape(name, true, a, &arg->name, why) || !unescape(value, true, a, &arg->value, why)) {
             return false;

@@ -375,8 +375,8 @@ static bool take_greeting(struct stream *s, struct span data)
     if (memcmp(data.p, sp, sizeof sp) != 0) {
         stream_close(s, "the other side uses a different protocol. Check the port and TLS settings");
     } else if (be16_get(data.p + 4) != s->rules->peer) {
-        stream_close(
-            s, "the other side is the wrong kind of Shardgate endpoint. Check the port (peer or client)");
+        stream_close(s, "the other side is the wrong kind of Shardgate port. Nodes must connect to the peer "
+                        "port, and clients to the client port");
     } else {
         s->phase = UP;
         s->rules->up(s);
@@ -397,7 +397,8 @@ static size_t take(struct stream *s, struct span data)
         uint64_t size = be64_get(p + head - 8);
         size_t most = s->is_strange ? STREAM_STRANGE_MAX_BYTES : s->rules->message_size_max_bytes;
         if ((s->is_local && p[0] != LOCAL_MARK) || size > most) {
-            stream_close(s, "the other side sent an oversized or malformed message");
+            stream_close(
+                s, "the other side sent an oversized or malformed message, so the connection was closed");
             break;
         }
         if (data.n - at - head < size) {
@@ -436,7 +437,8 @@ static void take_all(struct stream *s, struct span data)
     watch_soon(s);
     struct stream_budget *b = s->rules->budget;
     if (b != NULL && b->used_bytes > b->max_bytes) {
-        stream_close(s, "too many requests are partially received. Retry");
+        stream_close(s, "too many requests are partially received, and the node's receive buffers are full. "
+                        "Retry shortly");
     }
 }
 
@@ -527,7 +529,7 @@ static void watch_run(struct task *task)
                now_ms - s->message_ms >= patience(s, STREAM_MESSAGE_MS)) {
         stream_close(s, "timed out waiting for the rest of a message");
     } else if (s->is_writing && now_ms - s->taken_ms >= patience(s, STREAM_TAKE_MS)) {
-        stream_close(s, "the other side stopped reading");
+        stream_close(s, "the other side stopped reading, so the connection was closed");
     } else if (is_idle && s->rules->idle_ms > 0 && now_ms - s->used_ms >= s->rules->idle_ms) {
         stream_close(s, "the connection was idle for too long");
     } else if (!is_idle || s->is_strange) {
@@ -750,7 +752,8 @@ struct stream *stream_connect(struct uvloop *u, const char *address, unsigned tr
         s->dial.run = on_resolved;
         s->lookup = lookup_start(&to, try, on_lookup, s);
         if (s->lookup == NULL) {
-            stream_close(s, "cannot start a thread to resolve the host name");
+            stream_close(s, "cannot start a thread to resolve the host name. Check this machine's memory and "
+                            "thread limits");
         }
     }
     return s;

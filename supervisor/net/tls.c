@@ -79,8 +79,9 @@ static bool take_name(struct tls *t, struct span uri, int *verdict)
     if (t->cluster[0] != '\0' && strcmp(name.cluster, t->cluster) != 0) {
         *verdict = refuse(t, "belongs to a different cluster");
     } else if (name.is_node != t->wants_node) {
-        *verdict = refuse(t, name.is_node ? "is a node certificate. Users and services need their own"
-                                          : "is not a node certificate. Check that this is a node's address");
+        *verdict =
+            refuse(t, name.is_node ? "is a node certificate. Users and services need their own certificates"
+                                   : "is not a node certificate. Check that this is a node's address");
     }
     (void)snprintf(t->peer, sizeof t->peer, "%s", name.owner);
     return true;
@@ -356,8 +357,10 @@ static bool judge_signed(const struct tls_identity *i, const struct tls_signed *
         (void)refuse(&owner, explain(status));
     } else if (name_of(&owner, &own) == 0 &&
                gnutls_pubkey_verify_data2(key, algorithm_of(key), 0, &clear, &made) < 0) {
-        (void)snprintf(owner.why, sizeof owner.why, "the signature of %s does not match the data",
-                       owner.peer);
+        (void)snprintf(
+            owner.why, sizeof owner.why,
+            "the signature of %s does not match the data, which may have been changed after signing",
+            owner.peer);
     }
     gnutls_pubkey_deinit(key);
     for (size_t k = 0; k < s->chain_count; k++) {

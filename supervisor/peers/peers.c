@@ -102,7 +102,7 @@ static void redial_by_name(struct peers_peer *m)
     uint32_t pipe = m->out_pipe;
     peers_unlock(m->peers);
     if (is_open && m->is_uv) {
-        stream_close(m->stream, "the node stopped responding");
+        stream_close(m->stream, "the other node stopped responding, so the connection was closed");
     } else if (is_open) {
         pipes_close(m->out, pipe);
     }

@@ -17,8 +17,9 @@
 #define REMOVED_COUNT 64
 #define PEERS_GUESTS (PEER_STRANGERS_MAX + NODES_MAX)
 #define PEERS_MEMBER_ADDRESS "node address"
-#define PEERS_NO_MEMBER "this cluster has no member with this name"
-#define PEERS_OTHER_NODE "a different node responds at its address. Check the addresses under nodes"
+#define PEERS_NO_MEMBER "this cluster has no member with the node name in the certificate"
+#define PEERS_OTHER_NODE \
+    "a different node responds at this peer's address. Check the addresses under nodes in the node file"
 
 /* What NNG's threads hand to the loop, in the order it happened. */
 enum event_kind { EVENT_FRAME, EVENT_OUT_UP, EVENT_OUT_DOWN, EVENT_IN_DOWN };

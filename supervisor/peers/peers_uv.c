@@ -186,7 +186,8 @@ static void line_up(struct stream *s)
 static void line_message(struct stream *s, struct span message)
 {
     (void)message; /* Frames of a node come over the connection that it made. */
-    stream_close(s, "the peer sent data on a send-only connection");
+    stream_close(
+        s, "the other node sent data on a connection that it should only read, so the connection was closed");
 }
 
 static void line_down(struct stream *s, const char *why)

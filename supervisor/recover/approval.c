@@ -100,7 +100,7 @@ enum sg_err approval_add(json_t *plan, const struct tls_identity *signer, char w
     if (json_array_size(list) >= PLAN_APPROVALS_MAX) {
         (void)snprintf(
             why, why_size,
-            "the plan already has %d approvals, which is the limit. No more approvals can be added",
+            "the recovery plan already has %d approvals, which is the limit. No more approvals can be added",
             PLAN_APPROVALS_MAX);
         goto err_after_sign;
     }
@@ -199,8 +199,8 @@ static enum sg_err read_catalog(const struct refound_options *o, struct catalog_
         }
     }
     (void)snprintf(why, why_size,
-                   "none of these backups has the catalog that the plan uses. Create a new plan with "
-                   "'shardgate recover plan'");
+                   "none of these backups has the catalog (the cluster's configuration) that the recovery "
+                   "plan uses. Create a new plan with 'shardgate recover plan'");
     return SG_REFUSED;
 }
 

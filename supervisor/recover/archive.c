@@ -339,7 +339,8 @@ enum sg_err archive_open(const char *path, const struct keyring *keys, struct ar
     if (err == SG_OK && head->key_check != 0 && (keys == NULL || check_of(keys) != head->key_check)) {
         (void)snprintf(why, why_size,
                        keys == NULL ? "%s is encrypted. Give the cluster's key-encryption key with --key-file"
-                                    : "%s was encrypted with a different key",
+                                    : "%s was encrypted with a different key. Give the key that the cluster "
+                                      "used then with --key-file",
                        path);
         (void)fclose(file);
         err = SG_NOKEY;

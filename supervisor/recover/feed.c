@@ -212,7 +212,10 @@ enum sg_err feed_piece(struct feed *f, uint64_t number, struct request_arg out[F
                        size_t why_size)
 {
     if (number >= f->chain.n / DIGEST_SIZE - 1) {
-        (void)snprintf(why, why_size, "the backup has no chunk %" PRIu64, number);
+        (void)snprintf(why, why_size,
+                       "cannot restore: the node asked for a part beyond the end of the backup, which has no "
+                       "chunk %" PRIu64,
+                       number);
         return SG_INVALID;
     }
     enum sg_err err = number < f->pieces_count || f->reader == NULL ? begin(f, why, why_size) : SG_OK;

@@ -92,7 +92,7 @@ static enum sg_err apply(struct loading *l, const struct archive_record *r)
     struct group_edit e;
     if (r->key.n != 8 || r->value.n < ENTRY_HEAD_SIZE) {
         (void)snprintf(l->why, l->why_size,
-                       "a log entry of group %" PRIu64
+                       "a log entry of Raft group %" PRIu64
                        " is invalid, so the backup is damaged. Use another backup",
                        l->group.id);
         return SG_CORRUPT;
@@ -133,7 +133,9 @@ static enum sg_err take(struct loading *l, const struct archive_record *r)
     switch (r->kind) {
     case ARCHIVE_GROUP:
         if (archive_group_decode(r->key, r->value, &l->group) != SG_OK) {
-            (void)snprintf(l->why, l->why_size, "the backup has an invalid group record. Use another backup");
+            (void)snprintf(l->why, l->why_size,
+                           "the backup is damaged: it has an invalid group record (the header of a replica). "
+                           "Use another backup");
             return SG_CORRUPT;
         }
         l->kv = l->events->want == NULL ? NULL : l->events->want(l->impl, &l->group);

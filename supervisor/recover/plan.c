@@ -133,7 +133,9 @@ enum sg_err plan_read_catalog(const char *path, const struct keyring *keys, stru
             kv_abort(&kv, txn);
         }
         if (err != SG_OK) {
-            (void)snprintf(why, why_size, "cannot read the catalog: %s", kv_damage());
+            (void)snprintf(why, why_size,
+                           "cannot read the catalog (the cluster's configuration) in the backup: %s",
+                           kv_damage());
         }
     }
     kv_close(&kv);
@@ -177,8 +179,8 @@ static enum sg_err read_catalog(struct planning *p)
     }
     if (p->model->level.level < LEVEL_HOLDS || p->model->nodes_count < REPLICAS_MIN) {
         return refuse(p, SG_REFUSED,
-                      "the cluster was at format version %u, which cannot put files on hold to prevent "
-                      "duplicate uploads. Recovery needs format version %u",
+                      "cannot recover: the cluster was at Shardgate's format version %u, which cannot put "
+                      "files on hold to prevent duplicate uploads. Recovery needs format version %u",
                       p->model->level.level, LEVEL_HOLDS);
     }
     return judge_identities(p);
@@ -390,8 +392,8 @@ enum sg_err plan_parse(struct span text, json_t **out, char *why, size_t why_siz
     const char *said = json_string_value(json_object_get(plan, "digest"));
     if (said == NULL || json_integer_value(json_object_get(plan, "v")) != PLAN_VERSION) {
         (void)snprintf(why, why_size,
-                       "the file is not a plan from 'shardgate recover plan'. Give the plan file that this "
-                       "command wrote");
+                       "the file is not a plan from 'shardgate recover plan'. Give the file that 'shardgate "
+                       "recover plan' wrote");
         json_decref(plan);
         return SG_INVALID;
     }

@@ -89,8 +89,8 @@ static enum sg_err judge_plan(struct refounding *r)
         r->self = strcmp(name, c->node) == 0 ? i : r->self;
         if (is_founder(c, name) != plan_node_is_founder(plan, i) || founders != c->founders_count) {
             return refuse(r, SG_REFUSED,
-                          "the cluster had %zu initial members, and %s was %s of them. 'nodes' in %s must "
-                          "list the same names; the addresses may differ",
+                          "the cluster had %zu initial members (the nodes that created it), and %s was %s of "
+                          "them. 'nodes' in %s must list the same names; the addresses may differ",
                           founders, name, plan_node_is_founder(plan, i) ? "one" : "not one", c->path);
         }
     }
@@ -102,10 +102,11 @@ static enum sg_err judge_plan(struct refounding *r)
     }
     return memcmp(&r->identities[r->self], &nobody, sizeof nobody) != 0
                ? SG_OK
-               : refuse(r, SG_REFUSED,
-                        "node %s had been removed, or had not joined yet. When the other nodes are running, "
-                        "add it with an empty data directory and 'shardgate nodes add'",
-                        c->node);
+               : refuse(
+                     r, SG_REFUSED,
+                     "cannot recover this node: node %s had been removed, or had not joined yet. When the "
+                     "other nodes are running, add it with an empty data directory and 'shardgate nodes add'",
+                     c->node);
 }
 
 /* Each backup of the plan, by its own id, whatever its file is called now. */
@@ -125,7 +126,7 @@ static enum sg_err judge_archives(const struct refounding *r)
             is_there = strcmp(head.id, plan_text(row, "id")) == 0;
         }
         if (!is_there) {
-            return refuse(r, SG_REFUSED, "the plan also needs %s. Add that backup to the command",
+            return refuse(r, SG_REFUSED, "the recovery plan also needs %s. Add that backup to the command",
                           plan_text(row, "file"));
         }
     }
@@ -475,7 +476,11 @@ static enum sg_err sign_lanes(struct refounding *r)
             }
         }
     }
-    return err == SG_OK ? err : refuse(r, err, "%s: cannot write the new stores", r->config->data_dir);
+    return err == SG_OK ? err
+                        : refuse(r, err,
+                                 "%s: cannot write the new stores for the restored data. Check the disk and "
+                                 "its free space",
+                                 r->config->data_dir);
 }
 
 static enum sg_err move(const struct refounding *r, const char *from, const char *to, size_t lane)

@@ -251,7 +251,8 @@ static enum sg_err judge_catalog(struct kv *kv, struct kv_txn *txn, struct keyri
     enum sg_err err = catalog_model_load(m, &rows);
     rows_release(&rows);
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "cannot read the catalog: %s", kv_damage());
+        (void)snprintf(why, why_size, "cannot read the catalog (the cluster's configuration): %s",
+                       kv_damage());
     } else if (m->nodes_count == 0) {
         (void)snprintf(why, why_size,
                        "%s: the node's cluster has not formed yet, so there is nothing to back up", kv->name);
@@ -371,7 +372,8 @@ static enum sg_err nothing_moved(const struct take_source *source, const struct 
     source->close(source->impl);
     if (err == SG_OK && now.generation != own->generation) {
         (void)snprintf(why, why_size,
-                       "a shard moved to another lane during the backup. Take the backup again");
+                       "a shard moved to another lane (worker thread) of the node during the backup. Take "
+                       "the backup again");
         return SG_BUSY;
     }
     return err;

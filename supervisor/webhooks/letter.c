@@ -163,7 +163,9 @@ void letter_read(struct post *p, unsigned status, struct span answer)
         take_result(p, json_array_get(results, i));
     }
     if (!p->is_taken) {
-        (void)snprintf(p->text, sizeof p->text, "the response is not a JSON object with results");
+        (void)snprintf(p->text, sizeof p->text,
+                       "the response is not a JSON object with results. The webhook receiver must answer "
+                       "with a 'results' list of decisions");
     }
     json_decref(o);
 }

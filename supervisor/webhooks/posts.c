@@ -262,7 +262,8 @@ static void pump(struct posts *p, struct place *at)
         at->head = j->next;
         at->tail = at->head == NULL ? &at->head : at->tail;
         if (job_is_late(j, loop_now_ms(p->loop))) {
-            (void)fail(j->post, "the request was not sent, because it waited too long behind other requests");
+            (void)fail(j->post, "the request was not sent, because it waited too long behind other requests. "
+                                "Check whether the webhook receiver is slow");
             job_back(j);
             continue;
         }

@@ -3,8 +3,9 @@
 static void tell_content(struct http_visit *v)
 {
     http_fail(v, SG_UNSUPPORTED,
-              "a submitted file is stored as individual payments. GET /v1/transfers/ABA/FILE.ach-1 shows the "
-              "first one, and GET /v1/files/ABA/F/bytes returns the outbound file that contains them");
+              "cannot return the original file: a submitted file is stored as individual payments. GET "
+              "/v1/transfers/ABA/FILE.ach-1 shows the first one, and GET /v1/files/ABA/F/bytes returns the "
+              "outbound file that contains them");
 }
 
 #define FILE_PATH "/shards/{key}/files/{file}"

@@ -166,8 +166,8 @@ void http_gateway_map(struct http_visit *v)
         http_give(v, 201, "application/json", &nothing);
     } else if (is_right) {
         http_fail(v, SG_INVALID,
-                  "shard keys are mapped in the node files, as achgateway: {mappings: {KEY: SHARD}}. KEY can "
-                  "contain the wildcard *");
+                  "cannot add a mapping through the API: shard keys are mapped in the node files, as "
+                  "achgateway: {mappings: {KEY: SHARD}}. KEY can contain the wildcard *");
     } else {
         http_fail(v, SG_INVALID, "the request body must be a JSON object with shardKey and shardName");
     }

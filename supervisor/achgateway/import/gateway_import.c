@@ -146,7 +146,7 @@ static void put_file_name(struct bytes *out, struct span template, struct span s
     }
     if (name.n > 0) {
         put(out, "    file_name: ", span_bytes(&name),
-            is_numbered ? "\n" : " # add {sequence}: the time alone can repeat\n");
+            is_numbered ? "\n" : " # add {sequence}: with the time alone, two files can get the same name\n");
     }
     bytes_release(&name);
 }

@@ -150,7 +150,8 @@ bool gateway_yaml_read(struct yaml_reader *r, const struct yaml_node *root, bool
     }
     if (!has_http) {
         return yaml_fail(r, compat->line,
-                         "compat: requires the http setting, because achgateway clients use HTTP");
+                         "compat: requires the http setting, because achgateway clients use HTTP. Add http "
+                         "to the node file");
     }
     out->is_on = true;
     if (n == NULL) {

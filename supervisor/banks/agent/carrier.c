@@ -203,9 +203,9 @@ static void errand_run(struct work *w)
         return;
     }
     r->answer = BANK_FAILED;
-    (void)snprintf(
-        r->text, sizeof r->text,
-        "this version does not support the endpoint's kind. Correct the endpoint, or upgrade this node");
+    (void)snprintf(r->text, sizeof r->text,
+                   "this node's version of Shardgate does not support the endpoint's kind. Correct the "
+                   "endpoint, or upgrade this node");
 }
 
 static void errand_done(struct work *w)

@@ -47,8 +47,8 @@ static bool said(struct bank_request *r, int answer)
     if (answer < SHARDGATE_BANK_DONE || answer > SHARDGATE_BANK_DOUBT) {
         char text[BANK_TEXT_SIZE];
         (void)snprintf(text, sizeof text,
-                       "the endpoint callback returned an invalid result (%d). This is a bug in the program "
-                       "that embeds this node",
+                       "the custom endpoint's callback returned an invalid result (%d). This is a bug in the "
+                       "application that embeds this node",
                        answer);
         fail(r, BANK_DOUBT, text);
         return false;
@@ -57,7 +57,9 @@ static bool said(struct bank_request *r, int answer)
     if (r->answer != BANK_FAILED && r->answer != BANK_DOUBT) {
         r->text[0] = '\0';
     } else if (r->text[0] == '\0') {
-        (void)snprintf(r->text, sizeof r->text, "the endpoint callback gave no reason for its failure");
+        (void)snprintf(r->text, sizeof r->text,
+                       "the custom endpoint's callback gave no reason for its failure. Check the application "
+                       "that embeds this node");
     }
     return r->answer == BANK_OK;
 }
@@ -106,8 +108,8 @@ static void do_create(const struct visit *v)
     uint64_t size = 0;
     if (needs_read(r) && v->e->read == NULL) {
         fail(r, BANK_FAILED,
-             "the settings 'confirm: hash' and 'confirm: readback' need a read callback, which this program "
-             "lacks. Set confirm: size");
+             "the settings 'confirm: hash' and 'confirm: readback' need a read callback, which this custom "
+             "endpoint lacks. Add the callback, or set confirm: size");
         return;
     }
     if (!said(r, v->e->create(v->e->impl, &file, r->data.p, r->data.n, r->text))) {
@@ -147,7 +149,9 @@ static void do_list(const struct visit *v)
 {
     struct bank_request *r = v->request;
     if (v->e->list == NULL) {
-        fail(r, BANK_FAILED, "this operation needs a list callback, which the program's endpoint lacks");
+        fail(r, BANK_FAILED,
+             "listing files needs a list callback, which this custom endpoint lacks. Add it in the "
+             "application that embeds this node");
         return;
     }
     bank_list_begin(r);
@@ -165,7 +169,9 @@ static void do_read(const struct visit *v)
     size_t wanted = bank_read_max(r);
     size_t got = 0;
     if (v->e->read == NULL) {
-        fail(r, BANK_FAILED, "this operation needs a read callback, which the program's endpoint lacks");
+        fail(r, BANK_FAILED,
+             "reading files needs a read callback, which this custom endpoint lacks. Add it in the "
+             "application that embeds this node");
         return;
     }
     uint8_t *room = bytes_extend(&r->content, wanted + 1); /* One more tells whether there is more. */
@@ -210,17 +216,23 @@ static void do_probe(const struct visit *v)
     (void)e->remove(e->impl, &from, r->text);
     (void)e->remove(e->impl, &to, r->text);
     bool is_good = kept(r, e->look(e->impl, &delivered, &size, r->text), BANK_ABSENT,
-                        "cannot use this endpoint: it reports a file in drop_dir that was never created") &&
+                        "cannot use this endpoint: it reports a file in drop_dir that was never created. Fix "
+                        "the custom endpoint's look callback") &&
                    kept(r, e->create(e->impl, &from, block, sizeof block, r->text), BANK_OK,
-                        "cannot use this endpoint: a removed name cannot be created in staging_dir") &&
+                        "cannot use this endpoint: a test file cannot be created in staging_dir after its "
+                        "name was removed. Check the custom endpoint's create and remove callbacks") &&
                    kept(r, e->create(e->impl, &from, block, sizeof block, r->text), BANK_EXISTS,
-                        "cannot use this endpoint: the same name can be created twice in staging_dir") &&
+                        "cannot use this endpoint: the same name can be created twice in staging_dir. The "
+                        "custom endpoint's create callback must refuse a name that exists") &&
                    kept(r, e->rename(e->impl, &from, &to, r->text), BANK_OK,
-                        "cannot use this endpoint: a new file cannot be renamed") &&
+                        "cannot use this endpoint: a new file cannot be renamed. Check the custom endpoint's "
+                        "rename callback") &&
                    kept(r, e->look(e->impl, &from, &size, r->text), BANK_ABSENT,
-                        "cannot use this endpoint: the old name still exists after a rename") &&
+                        "cannot use this endpoint: the old name still exists after a rename. Fix the custom "
+                        "endpoint's rename callback") &&
                    kept(r, e->look(e->impl, &to, &size, r->text), BANK_OK,
-                        "cannot use this endpoint: the file is missing after a rename");
+                        "cannot use this endpoint: the file is missing after a rename. Fix the custom "
+                        "endpoint's rename callback");
     char text[BANK_TEXT_SIZE]; /* Of the removals nobody wants to know. */
     (void)e->remove(e->impl, &from, text);
     (void)e->remove(e->impl, &to, text);
@@ -263,7 +275,7 @@ static void act(const struct visit *v)
     case BANK_WRITE: /* Of class direct, which no setting of this kind asks for. */
     case BANK_KEYS:
         fail(r, BANK_FAILED,
-             "an endpoint of kind program has no host keys and supports only uploads by rename");
+             "a custom endpoint (kind: program) has no host keys and supports only uploads by rename");
         break;
     case BANK_ENCRYPT: /* Not asked of an endpoint (carrier.c). */
     case BANK_UNPACK:
@@ -288,11 +300,12 @@ static void execute(struct bank_request *r, void **session, const struct bank_no
     if (v.e == NULL) {
         r->answer = BANK_FAILED;
         (void)snprintf(r->text, sizeof r->text,
-                       "the program that runs node %.60s does not provide endpoint %.63s. Start the node in "
-                       "the program that does",
+                       "the application embedding node %.60s does not provide endpoint %.63s, a custom "
+                       "endpoint. Run the node in one that does",
                        node->name, name);
     } else if (dirs.staging.n > PATH_SIZE_MAX || dirs.drop.n > PATH_SIZE_MAX) {
-        fail(r, BANK_FAILED, "a directory path of the endpoint is too long. Correct the endpoint");
+        fail(r, BANK_FAILED,
+             "a directory path of the endpoint is too long. Set a shorter path in the endpoint's settings");
     } else {
         (void)span_cstr(dirs.staging, v.staging, sizeof v.staging);
         (void)span_cstr(dirs.drop, v.drop, sizeof v.drop);

@@ -111,7 +111,7 @@ static bool is_in_time(struct ring *g, rnp_key_handle_t key, const char *fingerp
         return refuse(g, fingerprint, "was revoked by its owner. Exchange new keys with the bank");
     }
     if (rnp_key_valid_till64(key, &until_s) != RNP_SUCCESS || until_s == 0) {
-        return refuse(g, fingerprint, "has an invalid self-signature");
+        return refuse(g, fingerprint, "has an invalid self-signature. Ask the key's owner for a new export");
     }
     if (until_s == UINT64_MAX || until_s > INT64_MAX / SECOND_MS) {
         return true;
@@ -181,7 +181,9 @@ static bool unlock(struct ring *g)
     }
     bool is_open = rnp_key_unlock(g->signer, passphrase.text) == RNP_SUCCESS;
     secret_release(&passphrase);
-    return is_open || refuse(g, fingerprint, "cannot be unlocked with the passphrase in its passphrase file");
+    return is_open || refuse(g, fingerprint,
+                             "cannot be unlocked with the passphrase in its passphrase file. Correct that "
+                             "file in this node's secrets_dir");
 }
 
 /* --- All of them ------------------------------------------------------------------------------- */

@@ -101,7 +101,7 @@ bool pace_is_late(struct bank_request *r)
     }
     r->answer = BANK_FAILED;
     (void)snprintf(r->text, sizeof r->text,
-                   "not sent: this node stalled for so long that another leader may now own the upload. The "
-                   "current leader will continue it");
+                   "not sent: this node stalled for so long that another node may have become the shard's "
+                   "leader. The current leader will continue the upload");
     return true;
 }

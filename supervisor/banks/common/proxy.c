@@ -105,11 +105,11 @@ static const char *socks_error(uint8_t code)
 {
     static const char *const texts[] = {"",
                                         "general SOCKS server failure",
-                                        "the proxy's rules do not allow this server",
+                                        "the proxy's rules do not allow this server as a destination",
                                         "the server's network is unreachable",
                                         "the server is unreachable",
                                         "the server refused the connection",
-                                        "TTL expired",
+                                        "the proxy timed out on the way to the server (TTL expired)",
                                         "the proxy does not support CONNECT",
                                         "the proxy does not support this address type"};
     return code < sizeof texts / sizeof texts[0] ? texts[code] : "the proxy refused for an unknown reason";
@@ -232,7 +232,7 @@ static bool hear_header(const struct passage *p, char line[static PROXY_LINE_SIZ
     for (size_t n = 0; last != 0x0d0a0d0a; n++) {
         uint8_t c;
         if (n == PROXY_ANSWER_MAX_BYTES) {
-            return refuse(p, "the proxy's response is too long",
+            return refuse(p, "the proxy's response is too long for an HTTP CONNECT reply",
                           "Check that the endpoint's proxy is an HTTP proxy");
         }
         if (!hear(p, &c, 1)) {

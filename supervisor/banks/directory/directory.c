@@ -360,7 +360,8 @@ static bool probe_create_twice(struct visit *v, const char *name)
         (void)close(fd);
         v->request->found = BANK_CLASS_NONE;
         directory_answer(v->request, BANK_FAILED,
-                         "cannot use this file system: the same name can be created twice in staging_dir");
+                         "cannot use this file system: the same name can be created twice in staging_dir, so "
+                         "a file could be uploaded twice. Use a file system with exclusive create (O_EXCL)");
         return false;
     }
     return true;
@@ -383,9 +384,9 @@ static bool probe_rename(struct visit *v, const char *from, const char *to)
     }
     if (probe_is_there(v, from) || !probe_is_there(v, to)) {
         r->found = BANK_CLASS_NONE;
-        directory_answer(
-            r, BANK_FAILED,
-            "cannot use this file system: the old name still exists after a rename in staging_dir");
+        directory_answer(r, BANK_FAILED,
+                         "cannot use this file system: the old name still exists after a rename in "
+                         "staging_dir. Use a file system with atomic renames");
         return false;
     }
     return true;

@@ -41,14 +41,14 @@ static struct directory_mount judge(struct span type, struct span options)
     for (size_t i = 0; i < sizeof object_stores / sizeof object_stores[0]; i++) {
         if (span_is(type, object_stores[i])) {
             return (struct directory_mount){
-                BANK_CLASS_HOLD,
-                "the file system is an object store, where a rename is a copy and is not atomic"};
+                BANK_CLASS_HOLD, "the file system is an object store, where a rename is a copy and is not "
+                                 "atomic, so an interrupted upload may need an operator's decision"};
         }
     }
     if ((span_is(type, "nfs") || span_is(type, "nfs4")) && is_caching_absence(options)) {
         return (struct directory_mount){BANK_CLASS_FULL,
-                                        "NFS caches missing names. Mount it with lookupcache=positive on "
-                                        "every node, so that all nodes see the same files"};
+                                        "NFS caches failed lookups, so a node may miss a file that another "
+                                        "node wrote. Mount it with lookupcache=positive on every node"};
     }
     return nothing_known;
 }

@@ -112,7 +112,7 @@ bool directory_places_are_sound(const struct allowed *allowed, int staging, int 
     struct above of_staging, of_drop;
 
     if (fstat(staging, &s) != 0 || fstat(drop, &d) != 0) {
-        (void)snprintf(why, why_size, "cannot stat the endpoint's directories");
+        (void)snprintf(why, why_size, "cannot stat the endpoint's directories. Check the disk or mount");
         return false;
     }
     of_staging = look_above_ours(staging, &d, allowed);

@@ -53,7 +53,8 @@ static bool can_look(struct ftp_visit *w, enum bank_place place, const char *nam
         return true;
     }
     if (w->request->answer == BANK_OK) {
-        return refuse(w, "cannot use this server: it reports a file that was removed or never created");
+        return refuse(w, "cannot use this server: it reports a file that was removed or never created, so "
+                         "uploads cannot be verified. Tell the bank");
     }
     return false;
 }
@@ -82,12 +83,13 @@ static bool probe_rename(struct ftp_visit *w, const char *name, const char *to)
     }
     ftp_visit_look(w, BANK_STAGING, to);
     if (r->answer != BANK_OK || r->size_bytes != PROBE_BYTES) {
-        return refuse(w, "cannot use this server: the file is missing after a rename");
+        return refuse(
+            w, "cannot use this server: the file is missing after a rename in a test upload. Tell the bank");
     }
     r->found = BANK_CLASS_HOLD;
     ftp_visit_answer(r, BANK_OK,
-                     "FTP does not guarantee that a rename is atomic or survives a power failure, so an "
-                     "upload with an unknown outcome may need an operator");
+                     "FTP does not guarantee that a rename is atomic or survives a power failure, so after "
+                     "an interrupted upload an operator may have to ask the bank");
     return true;
 }
 

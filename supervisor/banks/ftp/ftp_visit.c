@@ -156,7 +156,8 @@ void ftp_visit_look(struct ftp_visit *w, enum bank_place place, const char *name
         look_closer(w, place, name);
     } else if (!ftp_size_read(reply.text, &r->size_bytes)) {
         ftp_visit_answer(r, BANK_DOUBT,
-                         "cannot use this server: it reports a file size that is not a number");
+                         "cannot use this server: it reports a file size that is not a number, so uploads "
+                         "cannot be verified. Tell the bank");
     } else {
         r->answer = BANK_OK;
     }

@@ -221,14 +221,14 @@ static void answer_receive(struct sftp *s)
     }
     struct sftp_call *c = call_take(s, sftp_take_u32(&body));
     if (c == NULL) {
-        (void)sftp_broken(s, "the server sent an unexpected response");
+        (void)sftp_broken(s, "the server sent an unexpected response that matches no SFTP request");
         return;
     }
     if (kind == FXP_STATUS) {
         uint32_t code = sftp_take_u32(&body);
         c->status = status_of(code);
         if (body.p == NULL || (c->wants != 0 && c->status == SFTP_OK)) {
-            c->status = sftp_broken(s, "the server sent an invalid status");
+            c->status = sftp_broken(s, "the server sent an invalid status for this SFTP request");
         } else if (c->status != SFTP_OK) {
             take_text(s, code, body);
         }
@@ -236,10 +236,10 @@ static void answer_receive(struct sftp *s)
         c->status = SFTP_OK;
         c->take(c, &body);
         if (body.p == NULL) {
-            c->status = sftp_broken(s, "the server's response is malformed");
+            c->status = sftp_broken(s, "the server's response is malformed and is not valid SFTP");
         }
     } else {
-        c->status = sftp_broken(s, "the server sent an unexpected packet type");
+        c->status = sftp_broken(s, "the server sent an unexpected packet type for this SFTP request");
     }
     c->is_done = true;
 }

@@ -84,7 +84,8 @@ static enum sftp_status limits_ask(struct sftp *s)
     }
     s->packet_bytes = least(l.packet, SFTP_PACKET_MAX_BYTES);
     if (s->packet_bytes < 2 * PACKET_OVERHEAD) {
-        return sftp_broken(s, "the server's maximum packet size is too small");
+        return sftp_broken(
+            s, "the server's maximum packet size is too small for SFTP uploads. Ask the bank to raise it");
     }
     uint32_t data = s->packet_bytes - PACKET_OVERHEAD;
     data = data < BANK_PIECE_BYTES ? data : BANK_PIECE_BYTES;
@@ -114,7 +115,8 @@ enum sftp_status sftp_begin(struct sftp *s)
         struct span name = sftp_take_string(&body);
         struct span version = sftp_take_string(&body);
         if (body.p == NULL) {
-            return sftp_broken(s, "the server's list of extensions is malformed");
+            return sftp_broken(
+                s, "the server's list of extensions is malformed. Ask the bank to check its SFTP server");
         }
         extension_note(s, name, version);
     }

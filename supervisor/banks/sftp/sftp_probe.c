@@ -114,7 +114,8 @@ static bool probe_rename(struct sftp_visit *w, const char *from, const char *to,
     }
     if (sftp_lstat(w->s, from, &gone) != SFTP_NO_SUCH_FILE || sftp_lstat(w->s, to, &there) != SFTP_OK ||
         there.size_bytes != size_bytes) {
-        return refuse_for_good(w, "cannot use this server: a rename leaves the old name or loses the file");
+        return refuse_for_good(w, "cannot use this server: a rename leaves the old name or loses the file, "
+                                  "so uploads are not safe. Tell the bank");
     }
     return true;
 }
@@ -128,8 +129,9 @@ static bool probe_names(struct sftp_visit *w, const char *from, const char *to)
     }
     enum sftp_status again = sftp_create(w->s, from, BANK_FILE_MODE, &h);
     if (again == SFTP_OK) {
-        return refuse_for_good(w,
-                               "cannot use this server: the same name can be created twice in staging_dir");
+        return refuse_for_good(
+            w, "cannot use this server: the same name can be created twice in staging_dir, so a file could "
+               "be uploaded twice. Ask the bank for a server with exclusive create");
     }
     if (again == SFTP_BROKEN || !probe_rename(w, from, to, PROBE_BYTES)) {
         return false;
@@ -201,8 +203,9 @@ void sftp_visit_probe(struct sftp_visit *w)
         return;
     }
     if (r->endpoint->fsync == FLUSH_REQUIRE && !offers(w, SFTP_FSYNC)) {
-        (void)refuse_for_good(w, "fsync: require needs fsync@openssh.com, which this server does not "
-                                 "support. Ask the bank for a server that does, or set fsync: auto");
+        (void)refuse_for_good(
+            w, "the endpoint's setting 'fsync: require' needs fsync@openssh.com, which this server does not "
+               "support. Ask the bank for a server that does, or set fsync: auto");
         return;
     }
     r->promise = BANK_CLASS_HOLD; /* To see what it can do at its best. */

@@ -19,7 +19,7 @@ static const char *advice(enum sftp_status status)
         return "Check that the server's disk is not full and that staging_dir and drop_dir share a file "
                "system";
     case SFTP_UNSUPPORTED:
-        return "This server cannot support exactly-once uploads";
+        return "This server lacks an operation that exactly-once uploads need. Tell the bank";
     case SFTP_OK:
     case SFTP_EOF:
     case SFTP_BAD_MESSAGE:

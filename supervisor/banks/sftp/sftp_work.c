@@ -40,7 +40,9 @@ static void look_at(struct sftp_visit *w, enum bank_place place, const char *nam
         sftp_visit_say(w, sftp_visit_answer_for(look.file), look.file, "cannot check for a file in",
                        sftp_visit_dir(w, place));
     } else if (!look.attrs.has_size) {
-        sftp_visit_answer(r, BANK_DOUBT, "cannot use this server: it does not report file sizes");
+        sftp_visit_answer(r, BANK_DOUBT,
+                          "cannot use this server: it does not report file sizes, so uploads cannot be "
+                          "verified. Tell the bank");
     } else {
         r->size_bytes = look.attrs.size_bytes;
         r->changed_ms = look.attrs.changed_s * 1000;
@@ -78,9 +80,9 @@ static void do_rename(struct sftp_visit *w)
         look_at(w, r->place, r->name);
         if (r->answer ==
             BANK_OK) { /* It is there now, and was refused: the other directory, or it came late. */
-            sftp_visit_answer(
-                r, BANK_DOUBT,
-                "the server refused the rename, but the file exists. The node will check again");
+            sftp_visit_answer(r, BANK_DOUBT,
+                              "the server refused the rename, but the file exists, so the upload's outcome "
+                              "is not known yet. The node will check again");
         }
     }
 }
@@ -116,7 +118,8 @@ static void do_remove(struct sftp_visit *w)
         look_at(w, r->place, r->name);
         if (r->answer == BANK_OK) {
             sftp_visit_answer(r, BANK_DOUBT,
-                              "the file appeared while it was being removed. The node will check again");
+                              "the server reported the file missing when asked to remove it, but the file "
+                              "now exists. The node will check again");
         }
     }
 }

@@ -49,7 +49,7 @@ static bool shake_hands(const struct ssh_login *g)
     return result == SSH_OK ||
            ssh_login_failed(
                g, "cannot negotiate SSH with",
-               "Check that it is an SSH server. List any outdated algorithms that it needs under legacy");
+               "Check that it is an SSH server. Put old algorithms that it needs in the legacy setting");
 }
 
 /* Connected and agreed on methods, nothing more. NULL with why. */

@@ -145,8 +145,9 @@ static bool set_key_types(const struct ssh_login *g, const char *only)
 bool ssh_login_set_methods(const struct ssh_login *g, const char *only)
 {
     return (allow_legacy(g) && set_key_types(g, only)) ||
-           ssh_login_failed(g, "cannot select SSH algorithms for",
-                            "This system's libssh does not support an algorithm listed under legacy");
+           ssh_login_failed(
+               g, "cannot select SSH algorithms for",
+               "This system's libssh does not support an algorithm in the endpoint's legacy setting");
 }
 
 static bool is_pinned(const struct sftp_settings *s, const char *base64)
@@ -183,7 +184,7 @@ bool ssh_login_knows_server(const struct ssh_login *g)
     char *base64 = NULL;
     bool is_known = false;
     if (ssh_get_server_publickey(g->line->session, &key) != SSH_OK) {
-        return ssh_login_failed(g, "cannot read the host key of", "Check the server");
+        return ssh_login_failed(g, "cannot read the host key of", "Ask the bank to check its SSH server");
     }
     if (ssh_pki_export_pubkey_base64(key, &base64) == SSH_OK) {
         is_known = is_pinned(g->settings, base64);

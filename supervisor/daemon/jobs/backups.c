@@ -102,7 +102,7 @@ static void work_run(struct work *w)
     }
     /* One that is not whole takes no other's place. */
     (void)snprintf(b->why, sizeof b->why,
-                   "the latest backup omits %zu of this node's groups because of damage: %.300s",
+                   "the latest backup omits %zu of this node's replicas because of damage: %.300s",
                    b->taken.damaged, b->taken.why);
 }
 

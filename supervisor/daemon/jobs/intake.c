@@ -289,8 +289,9 @@ static void answer_run(struct work *w)
     if (err != SG_OK || r.results_count != x->piece_count) {
         x->ending = ENDING_LATER; /* What was accepted folds the next time. */
         bytes_printf(&x->why, "%s",
-                     err == SG_OK ? "the response has the wrong number of results"
-                                  : span_cstr(r.text, text, sizeof text));
+                     err == SG_OK
+                         ? "the cluster's response has the wrong number of results for the payments submitted"
+                         : span_cstr(r.text, text, sizeof text));
     } else {
         look_at_results(x, &r);
         x->sent_count += x->piece_count;
@@ -338,9 +339,8 @@ static void judge_run(struct work *w)
     CHECK(reply_decode(span_bytes(&x->settings), &x->arena, &r) == SG_OK); /* It was, on the loop. */
     if (!ach_submission_settings(&r, &x->arena, &s)) {
         x->ending = ENDING_LATER;
-        bytes_printf(
-            &x->why,
-            "cannot validate the file on this node, because the shard's leader runs a newer version");
+        bytes_printf(&x->why, "cannot validate the file on this node, because the shard's leader runs a "
+                              "newer version. Upgrade this node");
         return;
     }
     if (ach_intake_payments(&x->payments, &s, &x->arena) == SG_OK) {

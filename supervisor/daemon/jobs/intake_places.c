@@ -115,7 +115,9 @@ enum sg_err intake_move(const struct intake_config *c, const char *to_dir, const
         return SG_OK;
     }
     if (!move(moved, c->dir, name, back)) {
-        bytes_printf(why, "%s arrived under a reused name, was not processed, and cannot be moved back: %s",
+        bytes_printf(why,
+                     "%s was moved by mistake: it replaced a file of the same name during intake. It was not "
+                     "processed, and cannot be moved back to the intake directory: %s",
                      moved, strerrordesc_np(errno));
         return SG_IO;
     }

@@ -98,7 +98,9 @@ static void judge(struct http_visit *v, const struct reply *r, size_t number)
         return;
     }
     if (!ach_submission_settings(r, &v->arena, &s)) {
-        http_fail(v, SG_UNAVAILABLE, "the shard's leader runs a newer version. Try another node");
+        http_fail(v, SG_UNAVAILABLE,
+                  "cannot validate the file on this node, because the shard's leader runs a newer version. "
+                  "Try another node");
         return;
     }
     enum sg_err err = ach_intake_payments(&t->intake, &s, &v->arena);
@@ -130,9 +132,9 @@ void http_taking_begin(struct http_visit *v, struct http_taking *t, struct bytes
                                       t->forgiven, view_ach_finding, t->findings);
     if (err == SG_OK && t->name.n > 0 && t->intake.destination.n != 0 &&
         t->intake.destination.n != t->shard.n) {
-        http_taking_find(
-            t, 1, FH_DESTINATION_AT + 1, ACH_RULE_DESTINATION,
-            "the immediate destination differs from the routing number that the shard key is mapped to");
+        http_taking_find(t, 1, FH_DESTINATION_AT + 1, ACH_RULE_DESTINATION,
+                         "the immediate destination differs from the routing number that the shard key is "
+                         "mapped to. Correct the file header, or use another shard key");
         err = SG_INVALID;
     }
     t->shard = t->intake.destination.n != 0 ? t->intake.destination : t->shard;

@@ -75,7 +75,7 @@ static void show_pace(struct bytes *out, const json_t *self)
     size_t i;
     json_t *row;
 
-    ui_table_begin(&t, out, "Loop and disk latency in the last minute, in microseconds", heads, 6);
+    ui_table_begin(&t, out, "Event loop and disk latency in the last minute, in microseconds", heads, 6);
     json_array_foreach(json_object_get(self, "pace"), i, row)
     {
         if (strcmp(ui_text(row, "since"), "minute") != 0) {

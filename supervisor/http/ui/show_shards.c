@@ -136,7 +136,9 @@ void ui_show_shards(struct bytes *out, const struct ui_viewer *v, const json_t *
     html_put(out, "<p>%zu found", found);
     size_t elsewhere = json_array_size(json_object_get(list, "elsewhere"));
     if (elsewhere > 0) {
-        html_put(out, "; %zu more on other nodes only. Open the console of those nodes, or run ", elsewhere);
+        html_put(out,
+                 "; %zu more have replicas on other nodes only. Open the console of those nodes, or run ",
+                 elsewhere);
         ui_command(out, "shardgate shards list");
     }
     html_put(out, "</p>\n");

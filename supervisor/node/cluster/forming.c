@@ -266,7 +266,9 @@ static void form(struct node *n)
     n->members[n->self->id - 1].has_identity = true;
     err = table_write(n);
     if (err != SG_OK) {
-        node_fatal(n, err, "cannot write the list of initial members");
+        node_fatal(n, err,
+                   "cannot write the list of initial members (the nodes that created the cluster). Check "
+                   "this node's disk");
         return;
     }
     n->formed = true;
@@ -397,8 +399,8 @@ static void tell_of_other_founders(struct node *n, const struct node_member *m)
     if (n->dropped_logged_ms == 0 || now - n->dropped_logged_ms >= 1000) {
         n->dropped_logged_ms = now;
         LOG(PEER_STRANGER, &scope, "peer=%s why=%s", m->founder->name,
-            LOG_TEXT("a peer claims to be this node but lists other initial members. The nodes: setting must "
-                     "be the same on every node"));
+            LOG_TEXT("a peer claims to be this node but lists other initial members (the nodes that created "
+                     "the cluster). The nodes: setting must be the same on every node"));
     }
 }
 
@@ -455,8 +457,8 @@ bool forming_hello(struct node *n, const struct frame *f, const struct message_h
     }
     if (!span_eq(hello->founders_digest, span_of(founders.b, sizeof founders.b))) {
         refuse(n, m,
-               "the node's configuration lists other initial members. The nodes: setting must be the same on "
-               "every node");
+               "the node's configuration lists other initial members (the nodes that created the cluster). "
+               "The nodes: setting must be the same on every node");
         return false;
     }
     if (n->formed && n->state != NODE_REFUSED && !is_known && !FAULT_BUG("stranger-admitted")) {

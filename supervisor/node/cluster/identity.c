@@ -70,7 +70,7 @@ static enum sg_err members_read(struct node *n, struct span value, char *why, si
     if (value.n != n->options.founders_count * MEMBER_RECORD_SIZE) {
         (void)snprintf(why, why_size,
                        "the cluster was created with %zu nodes, but the configuration lists %zu. List the "
-                       "initial members under nodes: again",
+                       "initial members (exactly those nodes) under nodes: in the node file",
                        value.n / MEMBER_RECORD_SIZE, n->options.founders_count);
         return SG_REFUSED;
     }
@@ -214,11 +214,10 @@ static enum sg_err other_lanes_are_new(struct node *n, char *why, size_t why_siz
             return err;
         }
         if (size > 0) {
-            (void)snprintf(
-                why, why_size,
-                "the store of lane 0 is empty, but lane %zu has Raft groups, so part of the data directory "
-                "is missing. Put the original store of lane 0 (the subdirectory lane-0) back",
-                i);
+            (void)snprintf(why, why_size,
+                           "the store of lane 0 is empty, but lane %zu has Raft groups, so part of the data "
+                           "directory is missing. Put the original lane-0 subdirectory back in data_dir",
+                           i);
             return SG_REFUSED;
         }
     }
@@ -281,7 +280,10 @@ static enum sg_err start_note(struct node *n, char *why, size_t why_size)
             }
         }
         if (err != SG_OK) {
-            (void)snprintf(why, why_size, "cannot write the store of lane %zu", i);
+            (void)snprintf(why, why_size,
+                           "cannot write the store of lane %zu (a lane-N subdirectory of data_dir). Check "
+                           "the disk and its free space",
+                           i);
             return err;
         }
     }
@@ -300,15 +302,17 @@ static enum sg_err own_lanes_load(struct node *n, char *why, size_t why_size)
         kv_abort(kv, txn);
     }
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "cannot read the list of dedicated lanes from the store of lane 0");
+        (void)snprintf(why, why_size,
+                       "cannot read the list of dedicated lanes from the store of lane 0 (lane-0 in "
+                       "data_dir). Check the disk");
         return err;
     }
     for (size_t i = n->options.lanes_count; i < LANES_MAX; i++) {
         char aba[ABA_TEXT_SIZE];
         if (own.group[i] != 0) {
             (void)snprintf(why, why_size,
-                           "lane %zu is dedicated to %s. Start with own_lanes: %zu or more, and run "
-                           "'shardgate shards demote %s' before you lower it",
+                           "lane %zu (a worker thread) is dedicated to %s. Start with own_lanes: %zu or "
+                           "more. To lower own_lanes, first run 'shardgate shards demote %s'",
                            i, aba_text((struct aba){(uint32_t)own.group[i]}, aba), i + 1 - (size_t)own.shared,
                            aba);
             return SG_REFUSED;
@@ -357,8 +361,9 @@ static enum sg_err lanes_may_change(const struct node *n, const struct made_for 
     if (shared_lanes(n) < made->shared) {
         (void)snprintf(cause, sizeof cause, "the number of lanes can only be increased");
     } else if (!made->has_journal) { /* An earlier program would run what is left in the old lanes. */
-        (void)snprintf(cause, sizeof cause,
-                       "changing it needs a bootstrapped cluster and 'shardgate upgrade finalize'");
+        (void)snprintf(
+            cause, sizeof cause,
+            "changing lanes needs a cluster that has formed and has run 'shardgate upgrade finalize'");
     }
     (void)snprintf(why, why_size,
                    "the data directory was created with lanes: %zu, but the configuration has %zu: %s. Set "
@@ -382,7 +387,9 @@ static enum sg_err lanes_raise(struct node *n, size_t shared_before, char *why, 
     const struct own_lanes after = {.generation = 1, .shared = shared_lanes(n)};
 
     LOG(LANES_SPREADING, &scope, "from=%zu to=%zu", shared_before, shared_lanes(n));
-    (void)snprintf(why, why_size, "cannot write the store of lane 0");
+    (void)snprintf(
+        why, why_size,
+        "cannot write the store of lane 0 (lane-0 in data_dir). Check the disk and its free space");
     n->own_lanes.shared = shared_before;
     enum sg_err err = lanes_note(n, false);
     err = err == SG_OK ? spread_copy(n, &n->own_lanes, &after, why, why_size) : err;
@@ -399,7 +406,7 @@ static enum sg_err lanes_load(struct node *n, char *why, size_t why_size)
     struct made_for made = {.shared = 0};
     enum sg_err err;
 
-    (void)snprintf(why, why_size, "cannot read the store of lane 0");
+    (void)snprintf(why, why_size, "cannot read the store of lane 0 (lane-0 in data_dir). Check the disk");
     err = identity_read(n, 0, &n->identity, &made, why, why_size);
     if (err == SG_NOTFOUND) {
         err = other_lanes_are_new(n, why, why_size);
@@ -408,7 +415,9 @@ static enum sg_err lanes_load(struct node *n, char *why, size_t why_size)
         }
         err = identity_make(n);
         if (err != SG_OK) {
-            (void)snprintf(why, why_size, "cannot write the identity of the new data directory");
+            (void)snprintf(
+                why, why_size,
+                "cannot write the identity of the new data directory. Check the disk and its free space");
         }
         return err;
     }
@@ -420,7 +429,10 @@ static enum sg_err lanes_load(struct node *n, char *why, size_t why_size)
     for (size_t i = 1; err == SG_OK && i < n->options.lanes_count; i++) {
         struct identity other;
         bool is_nobodys = i >= made.shared && n->own_lanes.group[i] == 0;
-        (void)snprintf(why, why_size, "cannot read or write the store of lane %zu", i);
+        (void)snprintf(
+            why, why_size,
+            "cannot read or write the store of lane %zu (a lane-N subdirectory of data_dir). Check the disk",
+            i);
         err = identity_read(n, i, &other, &(struct made_for){.shared = 0}, why, why_size);
         if (err == SG_NOTFOUND && is_nobodys) { /* There are more of them than at the last start. */
             err = lane_make(n, i);

@@ -47,8 +47,8 @@ enum sg_err known_init(struct node *n, char *why, size_t why_size)
         (void)snprintf(why, why_size,
                        self == NULL ? "node %s is not listed under nodes: in its own configuration. Add it "
                                       "there, or set 'join: yes' to join a running cluster"
-                                    : "node %s is an initial member, so it cannot be configured to join. "
-                                      "Remove the key join from its node file",
+                                    : "node %s is an initial member (it is listed under nodes:), so it "
+                                      "cannot be configured to join. Remove 'join' from its node file",
                        n->options.name);
         return SG_INVALID;
     }

@@ -133,18 +133,18 @@ bool node_keys_may_rotate(const struct node *n, char *why, size_t why_size)
     why[0] = '\0';
     if (n->model->level.level < LEVEL_CIPHER) {
         (void)snprintf(why, why_size,
-                       "encrypting payments needs format version %u, but the cluster is at version %u. Run "
-                       "'shardgate upgrade status'",
+                       "encrypting payments needs format version %u of Shardgate's data, but the cluster is "
+                       "at version %u. Run 'shardgate upgrade status'",
                        LEVEL_CIPHER, n->model->level.level);
     } else if (own == 0) {
         (void)snprintf(why, why_size,
-                       "node %s leads the catalog and has no key-encryption key. Set key_file on every node, "
-                       "and restart the nodes one at a time",
+                       "node %s leads the catalog, so it creates the encryption keys, but it has no "
+                       "key-encryption key. Set key_file on every node, and restart the nodes one at a time",
                        n->self->name);
     } else if (same_count <= node_members_count(n) / 2) {
         (void)snprintf(why, why_size,
-                       "only %zu of %zu nodes are known to have the key-encryption key of %s, so no node "
-                       "could take over from it. Check %s first",
+                       "only %zu of %zu nodes are known to have the key-encryption key of %s, and a majority "
+                       "must have it. Check that %s is up and has that key",
                        same_count, node_members_count(n), n->self->name, other);
     } else if (catalog_keys_newest(n->model) >= KEYS_MAX) {
         (void)snprintf(why, why_size,
@@ -178,9 +178,9 @@ enum sg_err node_keys_may_retire(const struct node *n, char *why, size_t why_siz
     for (size_t i = 0; i < n->model->operations_count; i++) {
         const struct operation_settings *o = &n->model->operations[i];
         if (o->kind == OPERATION_RESTORE && operation_is_open(o)) {
-            (void)snprintf(
-                why, why_size,
-                "a shard is being restored from a backup that may need older keys. See 'shardgate op list'");
+            (void)snprintf(why, why_size,
+                           "cannot retire keys yet: a shard is being restored from a backup that may need "
+                           "older keys. See 'shardgate op list'");
             return SG_REFUSED;
         }
     }

@@ -30,15 +30,16 @@ static void judge_node(struct upgrade *u, const struct upgrade_node *n)
 {
     if (n->level_max < u->target) {
         wait_for(u, false,
-                 "node %s runs version %s, which supports format versions %u to %u. Upgrade it first",
+                 "node %s runs version %s, which supports format versions %u to %u of Shardgate's data. "
+                 "Upgrade it first",
                  n->name, n->program, n->level_min, n->level_max);
     } else if (n->files_missing > 0) {
         wait_for(u, true,
                  "node %s must first build and store its sealed files in the current format (%u left)",
                  n->name, n->files_missing);
     } else if (n->level_lowest != 0 && n->level_lowest < u->level) {
-        wait_for(u, true, "shards led by node %s are moving from format version %u to %u", n->name,
-                 n->level_lowest, u->level);
+        wait_for(u, true, "shards led by node %s are moving from Shardgate's format version %u to %u",
+                 n->name, n->level_lowest, u->level);
     }
 }
 
@@ -245,10 +246,11 @@ void upgrade_difference(const struct node *n, uint64_t id, char *text, size_t te
                        hex_text(span_of(n->options.build.b, DIGEST_SIZE), own));
     } else if (f->has_catalog && f->catalog_version == n->model->version &&
                memcmp(&f->catalog, &n->catalog_digest, sizeof f->catalog) != 0) {
-        (void)snprintf(text, text_size,
-                       "the node's catalog differs from that of %s at version %llu, so one of them is "
-                       "damaged. Compare 'shardgate --connect ADDR config export' on both nodes",
-                       n->self->name, (unsigned long long)f->catalog_version);
+        (void)snprintf(
+            text, text_size,
+            "the node's catalog differs from that of %s at version %llu, so one copy of the configuration is "
+            "damaged. Compare 'shardgate --connect ADDR config export' on both nodes",
+            n->self->name, (unsigned long long)f->catalog_version);
     } else if (f->catalog_behind_ms != 0 &&
                loop_now_ms(n->lanes[0].loop) - f->catalog_behind_ms > CATALOG_BEHIND_MS) {
         (void)snprintf(text, text_size,

@@ -388,7 +388,9 @@ static void tell_step(const struct node *n, const struct message_placing *p, cha
             (void)snprintf(text, size, "%s is catching up. Log entries left: %llu", name,
                            (unsigned long long)p->left);
         } else {
-            (void)snprintf(text, size, "%s has the whole log, and will vote once it has written the snapshot",
+            (void)snprintf(text, size,
+                           "%s has the whole Raft log, and will become a voting replica once it has written "
+                           "the snapshot to disk",
                            name);
         }
         return;
@@ -396,7 +398,9 @@ static void tell_step(const struct node *n, const struct message_placing *p, cha
         (void)snprintf(text, size, "%s is transferring leadership", name);
         return;
     case GROUP_KEEPS:
-        (void)snprintf(text, size, "%s stays in the Raft group until a quorum of the other replicas responds",
+        (void)snprintf(text, size,
+                       "waiting to remove the replica: %s stays in the Raft group until a quorum of the "
+                       "other replicas responds",
                        name);
         return;
     case GROUP_REMOVES:
@@ -438,14 +442,15 @@ static void look_at_node(const struct node *n, const struct operation_settings *
         (void)snprintf(out->text, sizeof out->text, "moving replicas from %s to other nodes: %zu left", name,
                        held);
     } else if (o->kind == OPERATION_LEAVE) {
-        (void)snprintf(out->text, sizeof out->text, "%zu of %zu cluster-wide Raft groups have removed %s",
+        (void)snprintf(out->text, sizeof out->text,
+                       "%zu of %zu cluster-wide Raft groups (catalog, audit trail) have removed %s",
                        out->done, out->total, name);
     } else if (is_gone && out->done == out->total) {
         (void)snprintf(out->text, sizeof out->text,
                        node->stage == NODE_JOINS
                            ? "waiting for %s. Start it with an empty data directory and 'join: yes'"
-                           : "the old data directory of %s has been removed from all Raft groups. Start the "
-                             "node with an empty one",
+                           : "the old data directory of %s is no longer a member of any Raft group. Start "
+                             "the node with an empty data directory",
                        name);
     } else {
         (void)snprintf(out->text, sizeof out->text, "%zu of %zu Raft groups %s", out->done, out->total,

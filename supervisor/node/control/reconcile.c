@@ -125,7 +125,9 @@ static void model_refresh(struct node *n)
     enum sg_err err = kv_begin(l->kv, false, &txn);
 
     if (err != SG_OK) {
-        node_fatal(n, err, "the catalog cannot be read from the store");
+        node_fatal(n, err,
+                   "the catalog (the cluster's configuration) cannot be read from the store. Check this "
+                   "node's disk");
         return;
     }
     rows_init(&rows, l->kv, txn, 0);
@@ -138,7 +140,9 @@ static void model_refresh(struct node *n)
         return;
     }
     if (err != SG_OK) {
-        node_fatal(n, err, "the catalog cannot be read from the store");
+        node_fatal(n, err,
+                   "the catalog (the cluster's configuration) cannot be read from the store. Check this "
+                   "node's disk");
         return;
     }
     if (n->model->version == known) {

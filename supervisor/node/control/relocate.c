@@ -147,7 +147,9 @@ static void settle_done(struct writer_job *job, enum sg_err err)
 {
     struct relocation *r = relocation_of_job(job);
     if (err != SG_OK) {
-        give_up(r, err, "the new lane could not be recorded");
+        give_up(
+            r, err,
+            "the shard's new lane (worker thread) could not be recorded in the node's store. Check the disk");
         return;
     }
     FAULT_POINT("lane.moved");
@@ -262,7 +264,7 @@ static void vacate_run(struct task *t)
     if (lane_slot_is_vacant(r->from, r->group)) {
         go_on(r, &r->node->lanes[0], settle_run);
     } else {
-        end(r, SG_BUSY, "the replica has not stopped yet");
+        end(r, SG_BUSY, "the shard's replica on this node has not stopped yet");
     }
 }
 

@@ -19,9 +19,10 @@ static void writer_failed(void *impl, enum sg_err err)
 {
     struct lane *l = impl;
     l->events.fatal(l->impl, err,
-                    l->kv->ops->is_in_place(l->kv->impl) ? "a write to the store failed. Acknowledged data "
-                                                           "is intact, and the node stops instead of retrying"
-                                                         : STORE_LOST);
+                    l->kv->ops->is_in_place(l->kv->impl)
+                        ? "a write to the store failed, so the node stops instead of retrying. Acknowledged "
+                          "data is intact. Check the disk, then start the node"
+                        : STORE_LOST);
 }
 
 /* A group that stopped was led by that node as far as it knew. NULL: it can't be opened, perhaps on no node: then it counts
@@ -459,7 +460,9 @@ void lane_open_all(struct lane *l)
         kv_abort(l->kv, txn);
     }
     if (err != SG_OK) {
-        l->events.fatal(l->impl, err, "cannot read this lane's Raft groups from its store");
+        l->events.fatal(
+            l->impl, err,
+            "cannot read this lane's Raft groups from its store in data_dir. Check this node's disk");
         goto out;
     }
     for (size_t i = 0; i < groups.n; i += sizeof(uint64_t)) {

@@ -24,7 +24,7 @@ static bool may_stand_still(struct lane_slot *s, const struct group_status *stat
                             size_t why_size)
 {
     if (lane_slot_is_silent(s) || s->dies) {
-        (void)snprintf(why, why_size, "a drill is running on the shard");
+        (void)snprintf(why, why_size, "a drill is running on the shard. Try again when it has ended");
     } else if (status->stopped || status->is_rebuilding) {
         (void)snprintf(
             why, why_size,
@@ -51,7 +51,9 @@ static enum sg_err begin(struct lane_slot *s, bool is_late, char *why, size_t wh
         return SG_REFUSED;
     }
     if (is_late) {
-        (void)snprintf(why, why_size, "no other node took over leadership in time");
+        (void)snprintf(why, why_size,
+                       "the shard cannot move while this node leads it, and no other node took over "
+                       "leadership in time. Try again");
         return SG_REFUSED;
     }
     if (status.is_leader) {

@@ -270,9 +270,9 @@ bool lane_slot_restore_tick(struct lane_slot *s)
         return s->stage == SLOT_HERE && s->place.floor > s->judged_floor && supersede(s);
     }
     if (!s->opening && !is_wanted(s)) {
-        give_up(s, "the restore operation has ended");
+        give_up(s, "the restore operation has ended, so this node no longer needs the backup");
     } else if (!s->opening && loop_now_ms(s->lane->loop) - s->loading->touched_ms >= RESTORE_IDLE_MS) {
-        give_up(s, "the backup upload stalled");
+        give_up(s, "the backup upload stalled: 'shardgate backup restore' stopped sending data");
     }
     return true;
 }

@@ -98,7 +98,7 @@ static uint64_t drain_heir(const struct lane_slot *s, const struct group_status 
     if (heir == NULL) {
         (void)snprintf(why, why_size,
                        "no other node can take over: each is down, drained, lagging or slow, has a wrong "
-                       "clock or no key, or cannot reach the bank");
+                       "clock or no encryption key, or cannot reach the bank");
     } else if (!l->drain_is_forced && shard_is_near_cutoff(s->shard, why, why_size)) {
         heir = NULL;
     }

@@ -220,8 +220,8 @@ static void refuse_unrecorded(struct call *c)
 {
     const struct audit *a = &c->node->audit;
     call_fail(c, SG_UNAVAILABLE,
-              "cannot write to the audit trail (%s), and audit_required blocks the request until it is "
-              "recorded. See 'shardgate status'",
+              "cannot write to the audit trail (%s), and the setting audit_required blocks the request until "
+              "it is recorded. See 'shardgate status'",
               a->trouble[0] != '\0' ? a->trouble : "timed out");
 }
 

@@ -190,7 +190,8 @@ static bool is_in_scope(struct call *c, const struct known_caller *k)
     } else if (!is_named && scope == SCOPE_SHARD) {
         why = "this request does not name one";
     } else if (scope == SCOPE_LIST && !is_filtered && (!is_named || facts->where == VERB_AUDIT)) {
-        why = "this list cannot be filtered until 'shardgate upgrade finalize' has run";
+        why = "this list cannot be filtered by routing number until an admin has run 'shardgate upgrade "
+              "finalize'";
     }
     if (why != NULL) {
         rights_refuse_scope(c, why);

@@ -114,7 +114,7 @@ static void forward(struct call *c, uint64_t to)
         if (c->started) {
             call_fail(c, SG_UNKNOWN,
                       "the leader changed while the request was being forwarded, and an earlier attempt got "
-                      "no response, so the outcome is unknown");
+                      "no response, so the outcome is unknown. It is safe to repeat the request");
         } else {
             call_fail(c, SG_NOTLEADER, "the leader changed while the request was being forwarded. Try again");
         }
@@ -292,7 +292,9 @@ static void catalog_confirmed(struct group_read *r, enum sg_err err)
     if (err == SG_OK && c->node->catalog_ready && loop_now_ms(c->lane->loop) < c->deadline_ms) {
         c->verb->run(c, NULL);
     } else {
-        call_retry(c, SG_NOTLEADER, "the catalog's leader could not reach a quorum of nodes in time");
+        call_retry(c, SG_NOTLEADER,
+                   "the catalog's leader (the node that manages the configuration) could not reach a quorum "
+                   "of nodes in time");
     }
 }
 
@@ -309,7 +311,8 @@ static void call_run_catalog(struct call *c)
     c->exec.read = (struct group_read){.done = catalog_confirmed};
     enum sg_err err = group_read(c->node->catalog, &c->exec.read);
     if (err != SG_OK) {
-        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the catalog's leader is busy or has changed");
+        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER,
+                   "the catalog's leader (the node that manages the configuration) is busy or has changed");
     }
 }
 
@@ -511,7 +514,7 @@ static void unknown_confirmed(struct group_read *r, enum sg_err err)
 {
     struct call *c = CONTAINER_OF(r, struct call, exec.read);
     if (err != SG_OK) {
-        call_retry(c, SG_NOTLEADER, "the catalog's leader changed");
+        call_retry(c, SG_NOTLEADER, "the catalog's leader (the node that manages the configuration) changed");
     } else if (catalog_model_shard(c->node->model, c->request.routing_number) != NULL) {
         call_locate(c);
     } else if (has_payment(c) && make_unknown(c->node, c->request.routing_number)) {
@@ -531,7 +534,8 @@ static void call_confirm_unknown(struct call *c)
     c->exec.read = (struct group_read){.done = unknown_confirmed};
     enum sg_err err = group_read(n->catalog, &c->exec.read);
     if (err != SG_OK) {
-        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER, "the catalog's leader is busy or has changed");
+        call_retry(c, err == SG_BUSY ? SG_BUSY : SG_NOTLEADER,
+                   "the catalog's leader (the node that manages the configuration) is busy or has changed");
     }
 }
 
