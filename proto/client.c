@@ -118,27 +118,27 @@ void request_encode(const struct request *r, struct bytes *out)
 static const char *request_fault(const struct wire_why *why)
 {
     if (why->fault == WIRE_FAULT_UNREADABLE) {
-        return "the request is malformed";
+        return "the node cannot decode the request, because it is malformed";
     }
     if (why->fault == WIRE_FAULT_VERSION) {
         return "the request uses a protocol version that this node does not support. Use a client of the "
                "node's release";
     }
     if (why->fault == WIRE_FAULT_UNKNOWN && !why->is_inside) {
-        return "the request has a field that this node does not support";
+        return "the request has a field that this node does not support. Use a client of the node's release";
     }
     switch (why->number) {
     case 2:
-        return "this node does not support this kind of request";
+        return "this node does not support this kind of request. Use a client of the node's release";
     case 3:
         return "the routing number of the request has more than nine digits";
     case FIELD_ARGUMENTS:
         return why->is_inside ? "an argument of the request has a missing or invalid name"
                               : "the request has too many arguments";
     default:
-        return why->is_inside
-                   ? "a payment in the request has a field or value that this node does not support"
-                   : "the request has too many payments; split it into smaller requests";
+        return why->is_inside ? "a payment in the request has a field or value that this node does not "
+                                "support. Use a client of the node's release"
+                              : "the request has too many payments; split it into smaller requests";
     }
 }
 

@@ -6,31 +6,33 @@
 
 /* X(id, name, what it says of its payments, the next command). Numbers are stored: append only.
  * In both texts # is the item's file and @ its routing number. */
-#define OPEN_KIND_TABLE(X)                                                                              \
-    X(REJECTED, "rejected", "in file # rejected by the bank", "files requeue # --shard @")              \
-    X(PARTLY_REJECTED, "partly_rejected", "in file #, which the bank partly rejected",                  \
-      "files show # --shard @")                                                                         \
-    X(PENDED, "pended", "in file #, which the bank has pended",                                         \
-      "files answer # --shard @ --as accepted|rejected --reason TEXT")                                  \
-    X(CONTRADICTED, "contradicted", "requeued or canceled from file #, which the bank now has",         \
-      "files show # --shard @")                                                                         \
-    X(NEVER_UPLOADED, "never_uploaded", "in file #, whose stream was changed to upload: never",         \
-      "files take # --shard @ --out FILE --reason TEXT")                                                \
-    X(TAKEN, "taken", "in file #, taken for delivery by hand and not yet recorded as delivered",        \
-      "files resolve # --shard @ --as uploaded --reason TEXT")                                          \
-    X(NOT_WITHDRAWN, "not_withdrawn", "in file # no longer allowed, and too late to withdraw",          \
-      "files show # --shard @ --members")                                                               \
-    X(RESTORED, "restored", "held since a restore, and possibly paid",                                  \
-      "transfers release @ --all --restored --dry-run")                                                 \
-    X(STOPPED, "stopped", "no longer allowed, and kept out of files", "transfers list @ --status held") \
-    X(LATE, "late", "due to settle later than the submitter was told", "windows next @")                \
-    X(DUPLICATE, "duplicate", "held as duplicates of an earlier file",                                  \
-      "transfers list @ --state held -o wide")                                                          \
-    X(SCREENING_DOWN, "screening_down", "waiting for a failing screening service",                      \
-      "transfers list @ --state held")                                                                  \
-    X(UNSCREENED, "unscreened", "decided without an answer from the screening service",                 \
-      "events @ --kind transfer")                                                                       \
-    X(INBOUND, "inbound", "Inbound file # cannot be processed", "inbound show @ #")                     \
+#define OPEN_KIND_TABLE(X)                                                                       \
+    X(REJECTED, "rejected", "in file # rejected by the bank", "files requeue # --shard @")       \
+    X(PARTLY_REJECTED, "partly_rejected", "in file #, which the bank partly rejected",           \
+      "files show # --shard @")                                                                  \
+    X(PENDED, "pended", "in file #, which the bank has pended",                                  \
+      "files answer # --shard @ --as accepted|rejected --reason TEXT")                           \
+    X(CONTRADICTED, "contradicted", "requeued or canceled from file #, which the bank now has",  \
+      "files show # --shard @")                                                                  \
+    X(NEVER_UPLOADED, "never_uploaded", "in file #, whose stream was changed to upload: never",  \
+      "files take # --shard @ --out FILE --reason TEXT")                                         \
+    X(TAKEN, "taken", "in file #, taken for delivery by hand and not yet recorded as delivered", \
+      "files resolve # --shard @ --as uploaded --reason TEXT")                                   \
+    X(NOT_WITHDRAWN, "not_withdrawn",                                                            \
+      "in file # that should no longer be sent, but the bank may have the file",                 \
+      "files show # --shard @ --members")                                                        \
+    X(RESTORED, "restored", "held since a restore from backup, and possibly paid",               \
+      "transfers release @ --all --restored --dry-run")                                          \
+    X(STOPPED, "stopped", "kept out of files, because sending is no longer allowed",             \
+      "transfers list @ --status held")                                                          \
+    X(LATE, "late", "due to settle later than the submitter was told", "windows next @")         \
+    X(DUPLICATE, "duplicate", "held as duplicates of an earlier file",                           \
+      "transfers list @ --state held -o wide")                                                   \
+    X(SCREENING_DOWN, "screening_down", "waiting for a failing screening service",               \
+      "transfers list @ --state held")                                                           \
+    X(UNSCREENED, "unscreened", "decided without an answer from the screening service",          \
+      "events @ --kind transfer")                                                                \
+    X(INBOUND, "inbound", "Inbound file # cannot be processed", "inbound show @ #")              \
     X(EXCEPTIONS, "exceptions", "in returns or NOCs that need review", "exceptions list @")
 
 #define OPEN_KIND_ENUM(id, name, what, command) OPEN_##id,

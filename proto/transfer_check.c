@@ -117,10 +117,10 @@ static bool check_sec(const struct transfer *t, struct why *w)
             "sec: a dishonored return can be created only with 'shardgate returns dishonor'");
     }
     return w->rules->level <= w->level ||
-           rejection_add(
-               w->r, FIELD_SEC,
-               "sec %s needs a newer format version than the cluster's (see 'shardgate upgrade status')",
-               sec_name(t->sec));
+           rejection_add(w->r, FIELD_SEC,
+                         "sec %s needs a newer format version than the cluster's (see 'shardgate upgrade "
+                         "status'). Finish the Shardgate upgrade first",
+                         sec_name(t->sec));
 }
 
 /* Each payment is compared with a dozen names on each replica, and nearly all begin with another letter. */
@@ -228,9 +228,9 @@ static bool check_rdfi(const struct transfer *t, struct why *w)
 static bool check_cipher(const struct transfer *t, struct why *w)
 {
     return t->cipher.n == 0 || w->level >= LEVEL_CIPHER ||
-           rejection_add(
-               w->r, FIELD_CIPHER,
-               "cipher needs a newer format version than the cluster's (see 'shardgate upgrade status')");
+           rejection_add(w->r, FIELD_CIPHER,
+                         "cipher needs a newer format version than the cluster's, so the payment cannot be "
+                         "stored encrypted yet (see 'shardgate upgrade status')");
 }
 
 /* The rules say to drop what does not fit; that would pay somebody else. */
@@ -431,9 +431,10 @@ static bool check_original(const struct transfer *t, struct why *w)
             "reverses, retries, corrects, after_prenote: a payment can have only one of these fields");
     }
     if (w->level < LEVEL_REVERSAL) {
-        return rejection_add(
-            w->r, field,
-            "%s needs a newer format version than the cluster's (see 'shardgate upgrade status')", key);
+        return rejection_add(w->r, field,
+                             "%s needs a newer format version than the cluster's (see 'shardgate upgrade "
+                             "status'). Finish the Shardgate upgrade first",
+                             key);
     }
     if (!check_required_text(field, original, TRANSFER_ID_SIZE_MAX, w)) {
         return false;
@@ -476,7 +477,8 @@ static bool check_consent(const struct transfer *t, struct why *w)
 {
     if (t->consent && w->level < LEVEL_STATUS) {
         return rejection_add(w->r, FIELD_CONSENT,
-                             "consent needs format version 3 (see 'shardgate upgrade status')");
+                             "consent needs format version 3 (see 'shardgate upgrade status'). Finish the "
+                             "Shardgate upgrade first");
     }
     return !t->consent || t->retries.n > 0 ||
            rejection_add(w->r, FIELD_CONSENT,

@@ -33,7 +33,10 @@ static void *fault_impl;
 /* A misspelt fault would let a test pass that tests nothing. */
 static _Noreturn void fault_bad_spec(const char *spec)
 {
-    (void)fprintf(stderr, "SHARDGATE_FAULT: cannot parse '%s'\n", spec);
+    (void)fprintf(stderr,
+                  "SHARDGATE_FAULT: cannot parse '%s'. This variable injects faults for tests; correct it or "
+                  "unset it\n",
+                  spec);
     abort();
 }
 

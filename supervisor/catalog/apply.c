@@ -238,9 +238,9 @@ static enum sg_err change_all(struct rows *rows, uint64_t index, const struct ca
     enum sg_err err;
 
     if (!all_sound(c)) {
-        (void)snprintf(
-            refusal, refusal_size,
-            "the change contains an object that cannot be decoded. This is a bug; please report it");
+        (void)snprintf(refusal, refusal_size,
+                       "the configuration change contains an object that cannot be decoded, so nothing was "
+                       "changed. This is a bug; please report it");
         return SG_OK;
     }
     before = mem_zalloc(c->changes_count, sizeof *before);
@@ -294,10 +294,10 @@ static void judge(const struct catalog_model *m, const struct catalog_command *c
 
     refusal[0] = '\0';
     if (c->base_version != m->version) {
-        (void)snprintf(
-            refusal, size,
-            "the configuration changed in the meantime (it is at version %llu, not %llu). Apply it again",
-            (unsigned long long)m->version, (unsigned long long)c->base_version);
+        (void)snprintf(refusal, size,
+                       "the configuration changed in the meantime (it is at version %llu, not %llu), so your "
+                       "change was not made. Apply it again",
+                       (unsigned long long)m->version, (unsigned long long)c->base_version);
         return;
     }
     for (size_t i = 0; i < c->changes_count; i++) {
@@ -316,24 +316,25 @@ static void judge(const struct catalog_model *m, const struct catalog_command *c
             return;
         }
         if (is_steering(c->changes[i].kind) && m->level.level < LEVEL_STEERING) {
-            (void)snprintf(refusal, size,
-                           "drains and pins need format version %u, but the catalog is at version %u. See "
-                           "'shardgate upgrade status'",
-                           LEVEL_STEERING, m->level.level);
+            (void)snprintf(
+                refusal, size,
+                "drains and pins need format version %u, but the catalog is at version %u. To drain a node "
+                "or pin a leader, finish the upgrade first (see 'shardgate upgrade status')",
+                LEVEL_STEERING, m->level.level);
             return;
         }
         if (c->changes[i].kind == CATALOG_KEY && !key_is_next_or_retired(m, &c->changes[i])) {
             (void)snprintf(refusal, size,
-                           "cannot change encryption key %s: a key must be the next key, or an older key "
-                           "that is being retired. See 'shardgate keys list'",
+                           "cannot change encryption key %s: a new key must have the next number, and only "
+                           "an older key that is not yet retired can be retired. See 'shardgate keys list'",
                            span_cstr(c->changes[i].name, name, sizeof name));
             return;
         }
     }
     twice = named_twice(c);
     if (twice != NULL) {
-        (void)snprintf(refusal, size, "%s %s appears twice in the change", catalog_kind_name(twice->kind),
-                       span_cstr(twice->name, name, sizeof name));
+        (void)snprintf(refusal, size, "%s %s appears twice in the change, so nothing was changed",
+                       catalog_kind_name(twice->kind), span_cstr(twice->name, name, sizeof name));
     }
 }
 
@@ -353,10 +354,10 @@ static enum sg_err judge_level(const struct rows *rows, const struct catalog_mod
             if (to.level > rows->level_max) {
                 err = catalog_newer(rows, to.level, to.program);
             } else if (to.level <= m->level.level) {
-                (void)snprintf(
-                    refusal, size,
-                    "the catalog is already at format version %u, and the version can only increase",
-                    m->level.level);
+                (void)snprintf(refusal, size,
+                               "the catalog is already at format version %u, and the version can only "
+                               "increase. Nothing was changed",
+                               m->level.level);
             }
             level = to.level > level ? to.level : level;
         }
@@ -364,8 +365,8 @@ static enum sg_err judge_level(const struct rows *rows, const struct catalog_mod
     }
     if (err == SG_OK && refusal[0] == '\0' && c->level > level) {
         (void)snprintf(refusal, size,
-                       "the change needs format version %u, but the catalog is at version %u. See 'shardgate "
-                       "upgrade status'",
+                       "the change needs format version %u, but the catalog is at version %u. Finish the "
+                       "Shardgate upgrade first (see 'shardgate upgrade status')",
                        c->level, m->level.level);
     }
     return err;

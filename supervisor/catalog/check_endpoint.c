@@ -225,10 +225,14 @@ static enum sg_err check_files(struct judge *j, const struct ftp_settings *s, co
         return check_refuse_secret(j, name);
     }
     if ((s->certificate.n > 0) != (s->key.n > 0)) {
-        return judge_refuse(j, "endpoint %s: certificate and key must be set together", name);
+        return judge_refuse(j,
+                            "endpoint %s: certificate and key must be set together, because a client "
+                            "certificate needs its private key",
+                            name);
     }
     if (s->passphrase.n > 0 && s->key.n == 0) {
-        return judge_refuse(j, "endpoint %s: passphrase is allowed only with key", name);
+        return judge_refuse(
+            j, "endpoint %s: passphrase is allowed only with key, the private key that it unlocks", name);
     }
     return SG_OK;
 }

@@ -202,11 +202,11 @@ static enum sg_err judge_keys(struct judge *j, const struct shard_settings *s, c
             struct span x = s->inbound[i].decrypt;
             struct span y = s->inbound[k].decrypt;
             if (x.n > 0 && y.n > 0 && !span_eq(x, y) && span_eq(rows[i].dir, rows[k].dir)) {
-                return judge_refuse(
-                    j,
-                    "shard %s: inbound: decrypt: two entries with the same dir use different key "
-                    "directories. Put all keys in one directory, and use it in both entries",
-                    aba_text(s->routing_number, aba));
+                return judge_refuse(j,
+                                    "shard %s: inbound: decrypt: two entries with the same dir use different "
+                                    "key directories. Put all OpenPGP keys in one directory, and set decrypt "
+                                    "to it in both entries",
+                                    aba_text(s->routing_number, aba));
             }
         }
     }
@@ -290,11 +290,11 @@ static enum sg_err judge_acks(struct judge *j, const struct ack_row *acks, size_
     }
     for (; x->takes_away && from < count && span_eq(acks[from].dir, x->dir); from++) {
         if (may_be_ack(x->match, acks[from].name)) {
-            return judge_refuse(
-                j,
-                "shard %s: inbound: after: this could move or delete the bank's acknowledgments in an "
-                "endpoint's receipt_dir. Set a match that excludes ack.name, or set after: keep",
-                aba_text(x->shard, aba));
+            return judge_refuse(j,
+                                "shard %s: inbound: after: this could move or delete the bank's "
+                                "acknowledgments in an endpoint's receipt_dir before Shardgate reads them. "
+                                "Set a match that excludes ack.name, or set after: keep",
+                                aba_text(x->shard, aba));
         }
     }
     return SG_OK;

@@ -112,8 +112,10 @@ static void judge_decision(const struct catalog_model *m, const struct proposal_
         (void)snprintf(refusal, size, "%s made this proposal, so someone else must approve it",
                        span_cstr(p->by, by, sizeof by));
     } else if (decision->state == PROPOSAL_APPROVED && !is_heard(m, p->by)) {
-        (void)snprintf(refusal, size, "%s made this proposal but no longer has access. Reject the proposal",
-                       span_cstr(p->by, by, sizeof by));
+        (void)snprintf(
+            refusal, size,
+            "%s made this proposal but no longer has access, so it cannot be approved. Reject the proposal",
+            span_cstr(p->by, by, sizeof by));
     }
 }
 
@@ -157,9 +159,9 @@ enum sg_err catalog_decide(struct rows *rows, const struct catalog_model *m, str
         if (is_there != (decision.state != PROPOSAL_OPEN) || (is_there && c->changes_count > 1)) {
             (void)snprintf(
                 refusal, refusal_size, "%s",
-                is_there
-                    ? "a proposal ID cannot be reused, and a decision cannot be combined with other changes"
-                    : "there is no such proposal. List the proposals with 'shardgate proposals list'");
+                is_there ? "a proposal ID cannot be reused, and a decision cannot be combined with other "
+                           "changes. Nothing was changed"
+                         : "there is no such proposal. List the proposals with 'shardgate proposals list'");
         } else if (is_there) {
             judge_decision(m, &m->proposals[at], &decision, c->time_ms, refusal, refusal_size);
             if (refusal[0] == '\0' && decision.state == PROPOSAL_APPROVED) {

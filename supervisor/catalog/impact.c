@@ -41,15 +41,15 @@ static const char *originator_effect(const struct impact *x, struct span name)
     const struct originator_settings *was = &c->originators[at];
     const struct originator_settings *is = &x->after->originators[at];
     if (!span_eq(was->company_id, is->company_id)) {
-        return "gets a new company_id, which its accepted payments will carry";
+        return "gets a new company_id, which its accepted payments will carry when they are sent";
     }
     if (has_name(x->is->hold, x->is->hold_count, name) && !has_name(x->was->hold, x->was->hold_count, name)) {
         return "is put on hold, but its accepted payments will still be sent (stop them with 'shardgate "
                "transfers hold')";
     }
     return narrows(was->sides, is->sides) || narrows(was->secs, is->secs)
-               ? "gets stricter sides or sec, but its accepted payments will still be sent (stop them with "
-                 "'shardgate transfers cancel')"
+               ? "gets stricter sides or sec settings, but its accepted payments will still be sent (stop "
+                 "them with 'shardgate transfers cancel')"
                : NULL;
 }
 

@@ -434,10 +434,11 @@ enum sg_err mover_undo_node(struct mover *p, const struct operation_settings *o)
                          p, SG_REFUSED,
                          "node %.*s has already joined. To remove it, run 'shardgate nodes remove %.*s'",
                          NAMED(o->to), NAMED(o->to))
-                   : mover_refuse(p, SG_REFUSED,
-                                  "node %.*s already uses its new data directory, and the old one must not "
-                                  "be used again. Wait with 'shardgate op wait %.*s'",
-                                  NAMED(o->to), NAMED(o->name));
+                   : mover_refuse(
+                         p, SG_REFUSED,
+                         "node %.*s already uses its new data directory, and the old one must not be used "
+                         "again, so the replacement cannot be canceled. Wait with 'shardgate op wait %.*s'",
+                         NAMED(o->to), NAMED(o->name));
     }
     if (o->kind == OPERATION_JOIN) {
         forget(p, node);

@@ -476,11 +476,13 @@ enum sg_err catalog_plan_rollback(const struct catalog_model *m, uint64_t versio
     }
     enum sg_err err = catalog_plan(m, &then, a, out, why, why_size);
     if (err == SG_OK && later_count > 0) {
-        catalog_warn(out, a,
-                     arena_printf(a,
-                                  "objects added after that version are kept (%zu in total, starting with "
-                                  "%.*s), but the restored settings do not use them",
-                                  later_count, (int)(later.n - 2), (const char *)later.p + 2));
+        catalog_warn(
+            out, a,
+            arena_printf(
+                a,
+                "objects added after that version are kept (%zu in total, starting with %.*s), but the "
+                "restored settings do not use them. A rollback does not delete configuration objects",
+                later_count, (int)(later.n - 2), (const char *)later.p + 2));
     }
     if (err == SG_OK && retired.n != 0) {
         char aba[ABA_TEXT_SIZE];

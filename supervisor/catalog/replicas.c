@@ -300,16 +300,17 @@ static enum sg_err judge_replace(struct mover *p, const struct catalog_wish *w,
         char aba[ABA_TEXT_SIZE];
         if (s->replicas_count <= REPLICAS_MIN && mover_place_of(s, w->to) < s->replicas_count) {
             return mover_refuse(p, SG_REFUSED,
-                                "shard %s has only %zu replicas, so it has no quorum without this node. "
-                                "Restore the node's old data directory",
+                                "shard %s has only %zu replicas, so it has no quorum without this node, and "
+                                "the node cannot be replaced. Restore the node's old data directory",
                                 aba_text(s->routing_number, aba), s->replicas_count);
         }
     }
-    return m->nodes_count > REPLICAS_MIN ? SG_OK
-                                         : mover_refuse(p, SG_REFUSED,
-                                                        "a cluster of %zu nodes has no quorum without one of "
-                                                        "them. Restore the node's old data directory",
-                                                        m->nodes_count);
+    return m->nodes_count > REPLICAS_MIN
+               ? SG_OK
+               : mover_refuse(p, SG_REFUSED,
+                              "a cluster of %zu nodes has no quorum without one of them, so no node can be "
+                              "replaced. Restore the node's old data directory",
+                              m->nodes_count);
 }
 
 enum sg_err mover_plan_replace(struct mover *p, const struct catalog_wish *w, struct operation_settings *o,

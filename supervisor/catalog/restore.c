@@ -175,8 +175,8 @@ static enum sg_err judge_silent(struct mover *p, const struct catalog_restore *w
     }
     return mover_refuse(p, SG_REFUSED,
                         "%s are unreachable and form a quorum of shard %s. Behind a network partition, they "
-                        "could still send files. Bring one of them back, or make sure that they never start "
-                        "with their disks again and use --force",
+                        "could still send files, so a restore is not safe. Bring one of them back. Or, if "
+                        "you are sure that they will never start with their old disks again, use --force",
                         names_of(p, silent & (now | before)), aba);
 }
 

@@ -80,7 +80,7 @@ enum sg_err catalog_check_template(const struct catalog_model *m, const struct c
         catalog_warn(out, a,
                      arena_printf(a,
                                   "template %s is retired, so payments for unknown routing numbers are "
-                                  "rejected. Choose another template",
+                                  "rejected. Choose another template shard under defaults",
                                   aba));
         return SG_OK;
     }

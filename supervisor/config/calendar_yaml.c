@@ -42,7 +42,8 @@ bool calendar_yaml_read_extra(const struct key_input *in)
         size_t line = in->node->line;
         struct day day;
         if (day_parse(days[i], &day) != SG_OK) {
-            return yaml_fail(r, line, "extra: expected dates as YYYY-MM-DD");
+            return yaml_fail(r, line,
+                             "extra: expected dates as YYYY-MM-DD (the calendar's additional closed days)");
         }
         if (!add_closed(r, "extra", line, day, out)) {
             return false;

@@ -80,7 +80,9 @@ static bool read_all(struct yaml_reader *r, const struct yaml_node *root, const 
     (void)span_cstr(wanted, out->cluster, sizeof out->cluster);
     const struct yaml_node *n = yaml_get(clusters, out->cluster);
     if (n == NULL) {
-        return yaml_fail(r, clusters->line, "the file has no cluster named %s", out->cluster);
+        return yaml_fail(r, clusters->line,
+                         "the file has no cluster named %s. Check --cluster, or the key current",
+                         out->cluster);
     }
     return read_cluster(r, n, out);
 }

@@ -314,7 +314,8 @@ static bool check_gpg(const struct key_input *in)
 {
     struct gpg_settings *s = in->member;
     if (s->passphrase.n > 0 && s->sign_with.n == 0) {
-        return yaml_fail(in->r, in->node->line, "gpg: passphrase is allowed only with sign_with");
+        return yaml_fail(in->r, in->node->line,
+                         "gpg: passphrase is allowed only with sign_with, the signing key that it unlocks");
     }
     for (size_t i = 0; i < s->encrypt_to_count; i++) {
         if (!read_fingerprint(in->r, in->node, &s->encrypt_to[i])) {
@@ -335,7 +336,9 @@ static bool read_confirm_by(const struct key_input *in)
     int minute = 0;
 
     if (out->confirm_with == CONFIRM_WITH_NONE) {
-        return by == NULL || yaml_fail(r, by->line, "confirm_by is allowed only with confirm_with");
+        return by == NULL || yaml_fail(r, by->line,
+                                       "confirm_by is allowed only with confirm_with. Set confirm_with to "
+                                       "how the bank confirms a file, or remove confirm_by");
     }
     if (by == NULL) {
         return yaml_fail(r, yaml_get(in->map, "confirm_with")->line,
@@ -373,7 +376,10 @@ static bool check_ack(const struct key_input *in)
         return yaml_fail(in->r, in->map->line,
                          "missing required key ack, such as ack: {name: \"{file_name}.ack\"}");
     }
-    return dir != NULL || yaml_fail(in->r, in->map->line, "missing required key receipt_dir");
+    return dir != NULL ||
+           yaml_fail(
+               in->r, in->map->line,
+               "missing required key receipt_dir, the directory where the bank writes its acknowledgments");
 }
 
 static bool check_totals_file(const struct key_input *in)

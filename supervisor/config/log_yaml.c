@@ -30,7 +30,8 @@ static bool read_parts(struct yaml_reader *r, const struct yaml_node *log, struc
         part->level = out->level;
         if (n->pairs[i].key.n > LOG_PART_SIZE_MAX) {
             return yaml_fail(r, n->pairs[i].line,
-                             "log: levels: a component is the first word of its event names, such as upload");
+                             "log: levels: the component name is too long; a component is the first word of "
+                             "its event names, such as upload");
         }
         if (!read_level(r, n, span_cstr(n->pairs[i].key, part->name, sizeof part->name), &part->level)) {
             return false;

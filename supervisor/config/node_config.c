@@ -76,12 +76,15 @@ static bool stands_alone(struct yaml_reader *r, size_t line, const struct founde
         return yaml_fail(r, line, "nodes: %s is listed twice", f->name);
     }
     if (strcmp(f->peer, other->peer) == 0 || strcmp(f->peer, other->client) == 0) {
-        return yaml_fail(r, line, "nodes: %s and %s have the same address %s", other->name, f->name, f->peer);
+        return yaml_fail(r, line,
+                         "nodes: %s and %s have the same address %s. Each node needs its own peer address",
+                         other->name, f->name, f->peer);
     }
     /* Nodes may share their client address: a load balancer, or the same local socket on each machine. */
     if (strcmp(f->client, other->peer) == 0) {
-        return yaml_fail(r, line, "nodes: %s and %s have the same address %s", other->name, f->name,
-                         f->client);
+        return yaml_fail(r, line,
+                         "nodes: %s and %s have the same address %s. Each node needs its own peer address",
+                         other->name, f->name, f->client);
     }
     return true;
 }
@@ -102,7 +105,8 @@ static bool read_founders(const struct key_input *in)
             return false;
         }
         if (strcmp(f->peer, f->client) == 0) {
-            return yaml_fail(r, n->pairs[i].line, "nodes: %s uses %s as both its peer and its client address",
+            return yaml_fail(r, n->pairs[i].line,
+                             "nodes: %s uses %s as both its peer and its client address. The two must differ",
                              f->name, f->peer);
         }
         for (size_t k = 0; k < out->founders_count; k++) {

@@ -158,7 +158,7 @@ static struct yaml_node *load_map(struct loader *l, const yaml_event_t *first, u
         key = load_value(l, &event, depth);
         yaml_event_delete(&event);
         if (key == NULL || key->kind != YAML_SCALAR) {
-            (void)yaml_fail(l->r, pair.line, "a key must be a plain string");
+            (void)yaml_fail(l->r, pair.line, "a key must be a plain string, not a YAML list or map");
             return NULL;
         }
         pair.key = key->text;
@@ -191,7 +191,8 @@ static bool count_in(struct loader *l, struct extent more, unsigned depth, size_
                          CONFIG_VALUES_MAX);
     }
     return !l->r->takes_aliases || l->seen.text_bytes <= CONFIG_SIZE_MAX_BYTES ||
-           yaml_fail(l->r, line, "with its aliases expanded, the file has more than %u bytes",
+           yaml_fail(l->r, line,
+                     "with its aliases expanded, the file has more than %u bytes, which is the limit",
                      CONFIG_SIZE_MAX_BYTES);
 }
 
@@ -209,7 +210,9 @@ static struct yaml_node *load_alias(struct loader *l, const yaml_event_t *event,
             return count_in(l, l->anchors[i].extent, depth, line) ? l->anchors[i].node : NULL;
         }
     }
-    (void)yaml_fail(l->r, line, "the alias *%s has no anchor before it", name);
+    (void)yaml_fail(
+        l->r, line,
+        "the alias *%s has no anchor before it. Define the YAML anchor (&name) earlier in the file", name);
     return NULL;
 }
 
@@ -223,7 +226,8 @@ static struct yaml_node *load_scalar(struct loader *l, const yaml_event_t *event
 static bool anchor_add(struct loader *l, const yaml_char_t *name, struct yaml_node *n, struct extent extent)
 {
     if (l->anchors_count == CONFIG_ANCHORS_MAX) {
-        return yaml_fail(l->r, n->line, "the file has more than %d anchors", CONFIG_ANCHORS_MAX);
+        return yaml_fail(l->r, n->line, "the file has more than %d anchors (&name), which is the limit",
+                         CONFIG_ANCHORS_MAX);
     }
     l->anchors = grown(l->r->arena, l->anchors, l->anchors_count, sizeof *l->anchors);
     l->anchors[l->anchors_count++] =

@@ -154,7 +154,7 @@ static void end(struct reading *r)
 static void judge_part(struct reading *r, const json_t *o, const char *member)
 {
     if (!json_is_object(o)) {
-        fail(r, member, "expected an object with this field");
+        fail(r, member, "expected an object with this field, but found another kind of JSON value");
     }
 }
 

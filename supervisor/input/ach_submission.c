@@ -106,8 +106,9 @@ struct result ach_result_of_rest(struct result *first, const struct ach_intake *
         verdict = REJECTED;
     } else if (first->verdict == REJECTED && first->code == REJECT_TOO_OLD) {
         /* No word of another modifier: under that the same file would be paid again. */
-        reason = span_str(REASON_TOO_OLD
-                          "not sent, because this file was already accepted; see its first payment");
+        reason = span_str(
+            REASON_TOO_OLD
+            "not sent, because this file was already accepted; see its first payment's result for details");
         return (struct result){.verdict = REJECTED, .reason = reason, .code = REJECT_TOO_OLD};
     } else if (first->code == REJECT_ID_USED && ach_is_other_company(first->more_errors)) {
         first->reason = span_str(REASON_ID_USED "with other content: " ACH_OTHER_COMPANY);

@@ -179,9 +179,10 @@ static void take_results(struct submission *s, struct submit_batch *b, size_t fr
                                    .field = r->field,
                                    .duplicate_of = arena_dup(&b->arena, r->duplicate_of),
                                    .more_errors = arena_dup(&b->arena, r->more_errors)}
-                 : (struct result){
-                       .verdict = UNKNOWN,
-                       .reason = span_str("the response was for a different ID. Submit the payment again")};
+                 : (struct result){.verdict = UNKNOWN,
+                                   .reason = span_str(
+                                       "the response was for a different ID, so this payment's outcome is "
+                                       "unknown. Submit the payment again with the same ID, which is safe")};
     }
 }
 
@@ -195,17 +196,16 @@ size_t submission_take(struct submission *s, struct submit_batch *b, size_t from
         return from + n;
     }
     enum verdict verdict = reply->err == SG_OK ? UNKNOWN : verdict_of_err(reply->err);
-    struct span why =
-        reply->err == SG_OK
-            ? span_str("the response has the wrong number of results. Submit the payments again")
-            : arena_dup(&b->arena, reply->text);
+    struct span why = reply->err == SG_OK ? span_str("the response has the wrong number of results. Submit "
+                                                     "the payments again with the same IDs, which is safe")
+                                          : arena_dup(&b->arena, reply->text);
     if (s->is_dry_run && (verdict == UNKNOWN || reply->err == SG_INVALID)) {
         /* A dry run leaves nothing in doubt. A node that does not know dry runs takes the request for invalid. */
         verdict = UNAVAILABLE;
         why = span_str(
             reply->err == SG_INVALID
                 ? "not checked: a dry run needs version 0.3.0 or later on this node and on the shard's leader"
-                : "not checked: the shard's leader did not respond");
+                : "not checked: the shard's leader did not respond. Try the dry run again");
     }
     decide(s, b, from, from + n, (struct result){.verdict = verdict, .reason = why});
     if (verdict == REFUSED) {

@@ -254,7 +254,9 @@ static bool not_json(struct reading *r, const json_error_t *error)
 {
     switch ((unsigned)json_error_code(error)) {
     case json_error_duplicate_key:
-        return rejection_add(r->errors, FIELD_NONE, "duplicate key (column %d)", error->column);
+        return rejection_add(r->errors, FIELD_NONE,
+                             "duplicate key (column %d): the JSON object has the same key twice",
+                             error->column);
     case json_error_numeric_overflow:
         return rejection_add(r->errors, FIELD_NONE, "a number is too large (column %d)", error->column);
     case json_error_premature_end_of_input:

@@ -129,8 +129,10 @@ static void look_at_file_system(const char *there, struct findings *out)
             return;
         }
     }
-    findings_add(out, FINDING_OK, "file system", "%s is on an unrecognized file system (type %lx)", there,
-                 (unsigned long)fs.f_type);
+    findings_add(out, FINDING_OK, "file system",
+                 "%s is on an unrecognized file system (type %lx). Make sure that it is a local disk with a "
+                 "durable fsync",
+                 there, (unsigned long)fs.f_type);
 }
 
 static void look_at_room(const char *there, struct findings *out)
@@ -173,10 +175,11 @@ static void look_at_flushes(const char *there, struct findings *out)
                      "dedicated SSD with power-loss protection. 'shardgate bench disk' runs a longer test",
                      p50, worst);
     } else if (pace.p50_us < FLUSH_UNREAL_US) {
-        findings_add(out, FINDING_OK, "disk flush",
-                     "median %.3f ms, maximum %.1f ms. A disk this fast either has power-loss protection or "
-                     "ignores flushes. Verify which it is",
-                     p50, worst);
+        findings_add(
+            out, FINDING_OK, "disk flush",
+            "median %.3f ms, maximum %.1f ms. A disk this fast either has power-loss protection or ignores "
+            "flushes, which can lose payments in a power failure. Check the disk's specifications",
+            p50, worst);
     } else {
         findings_add(out, FINDING_OK, "disk flush", "median %.1f ms, maximum %.1f ms", p50, worst);
     }

@@ -89,7 +89,8 @@ static const char *fault_of(const struct dishonor *d, const struct originator_se
         return "cannot dishonor a return of this SEC code here. Ask your bank to dishonor it";
     }
     if (d->item->amount.n == 0) {
-        return "cannot dishonor a zero-dollar return";
+        return "cannot dishonor a zero-dollar return with Shardgate. Ask your bank whether it can be "
+               "dishonored";
     }
     return d->item->reason.n == 3 ? NULL
                                   : "the return has no reason code, so Shardgate cannot dishonor it. Ask "
@@ -200,7 +201,8 @@ static const char *contest_fault(const struct contest *c)
         return "the dishonored return is addressed to a different bank, and only that bank can contest it";
     }
     if (c->item->amount.n == 0) {
-        return "cannot contest a zero-dollar dishonored return";
+        return "cannot contest a zero-dollar dishonored return with Shardgate. Ask your bank whether it can "
+               "be contested";
     }
     if (!can_be_repeated(c)) {
         return "the dishonored return's SEC code, company, description or trace number violates the Nacha "

@@ -16,8 +16,8 @@ static enum sg_err render(struct rendering *r, char out[ACH_NAME_SIZE])
     enum sg_err err = template_put(r, r->settings->file_name);
     if (err == SG_OK && !(r->has_date && r->has_modifier) && !r->has_sequence) {
         (void)snprintf(r->why, r->why_size,
-                       "file_name: names would repeat. Include {sequence}, or both a full {date} (year, "
-                       "month and day) and {modifier}");
+                       "file_name: names would repeat, so two files could get the same name. Include "
+                       "{sequence}, or both a full {date} (year, month and day) and {modifier}");
         err = SG_INVALID;
     }
     out[err == SG_OK ? r->n : 0] = '\0';

@@ -105,8 +105,8 @@ enum sg_err totals_name(const struct settings *s, const struct command_seal *sea
     enum sg_err err = template_put(&r, s->endpoint.totals_name);
     if (err == SG_OK && !(r.has_date && r.has_modifier) && !r.has_sequence) {
         (void)snprintf(why, why_size,
-                       "totals_file.name: names would repeat. Include {file_name}, {sequence}, or both a "
-                       "full {date} and {modifier}");
+                       "totals_file.name: names would repeat, so two totals files could get the same name. "
+                       "Include {file_name}, {sequence}, or both a full {date} and {modifier}");
         err = SG_INVALID;
     }
     out[err == SG_OK ? r.n : 0] = '\0';

@@ -317,7 +317,10 @@ static enum sg_err take_record(struct parser *p)
     case ACH_FILE_HEADER: /* The reader lets only the first record be one. */
         return take_file_header(p);
     case ACH_BATCH_HEADER:
-        return in_batch ? fail(p, "a batch header is inside another batch") : take_batch_header(p);
+        return in_batch
+                   ? fail(p,
+                          "a batch header is inside another batch: the previous batch has no control record")
+                   : take_batch_header(p);
     case ACH_ENTRY:
     case ACH_ENTRY_CTX:
     case ACH_ENTRY_POP:
@@ -333,11 +336,12 @@ static enum sg_err take_record(struct parser *p)
     case ACH_BATCH_CONTROL:
         return in_batch ? take_batch_control(p) : fail(p, "a batch control record has no batch header");
     case ACH_FILE_CONTROL:
-        return in_batch ? fail(p, "the file ends inside a batch") : take_file_control(p);
+        return in_batch ? fail(p, "the file ends inside a batch: the last batch has no control record")
+                        : take_file_control(p);
     case ACH_RECORD_KINDS:
         break;
     }
-    return fail(p, "the record type is unknown");
+    return fail(p, "the record type is unknown; it must be 1, 5, 6, 7, 8 or 9");
 }
 
 /* Count the records by their first character: there are no more batches, entries and addenda than that. */

@@ -95,14 +95,14 @@ static const struct originator_settings *originator_of(struct ach_intake *in, co
     }
     if (is_known) {
         check_tell(intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_NAME),
-                   "originators %s and %s both match this batch. Give only one of them its company name and "
-                   "discretionary data, or remove one from the shard",
+                   "originators %s and %s both match this batch. In the configuration, make only one of them "
+                   "match the batch's company name and discretionary data, or remove one from the shard",
                    span_cstr(f.best->name, name, sizeof name), span_cstr(f.other->name, other, sizeof other));
     } else if (f.best != NULL) {
-        check_tell(
-            intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_NAME),
-            "the company name or discretionary data does not match originator %s, which has this company ID",
-            span_cstr(f.best->name, name, sizeof name));
+        check_tell(intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_NAME),
+                   "the company name or discretionary data does not match originator %s, which has this "
+                   "company ID. Correct the batch header or the originator's settings",
+                   span_cstr(f.best->name, name, sizeof name));
     } else {
         check_tell(
             intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_ID),
@@ -129,7 +129,8 @@ static struct company company_of(struct ach_intake *in, const struct settings *s
     }
     if (!is_passed && c.originator != NULL && b->status != (c.originator->federal_agency ? '2' : '1')) {
         check_tell(intake_at(in, b->line), ACH_RULE_BATCH_HEADER, COLUMN(BH_STATUS),
-                   "the originator status code does not match this originator, which is %s federal agency",
+                   "the originator status code does not match this originator, which is %s federal agency "
+                   "(setting federal_agency)",
                    c.originator->federal_agency ? "a" : "not a");
     }
     if (b->effective.n != BH_EFFECTIVE_SIZE || !verify_date(b->effective.p, &c.effective)) {
@@ -346,7 +347,9 @@ static void take_entry(struct ach_payments *p, const struct ach_parsed_entry *re
     }
     if (!take_code(e.code, t)) {
         check_tell(intake_at(in, e.line), ACH_RULE_CODE, COLUMN(ED_CODE),
-                   "transaction code %02u is not a forward payment or prenote", e.code);
+                   "transaction code %02u is not a forward payment or prenote. Returns and NOCs cannot be "
+                   "submitted as payments",
+                   e.code);
     } else if (c->originator != NULL) {
         t->originator = c->originator->name;
         if (p->is_judging) {
@@ -498,7 +501,8 @@ static enum sg_err judge_all(struct ach_intake *in, const struct settings *s, st
     in->keeps_traces = s->shard.keep_traces;
     if (in->destination.n != 0 && in->destination.n != s->shard.routing_number.n) {
         check_tell(intake_at(in, 1), ACH_RULE_DESTINATION, COLUMN(FH_DESTINATION),
-                   "the file's immediate destination is not %s", aba_text(s->shard.routing_number, aba));
+                   "the file's immediate destination is not %s, the routing number that it was submitted to",
+                   aba_text(s->shard.routing_number, aba));
     }
     if (in->entries_count == 0) {
         check_tell(intake_at(in, 1), ACH_RULE_ORDER, 0, "the file has no entries");

@@ -24,9 +24,9 @@ static void admit_to_shard(const struct settings *s, const struct transfer *t, s
                       sec_name(t->sec));
     }
     if (t->trace_sequence != 0 && !s->shard.keep_traces) {
-        rejection_add(
-            r, FIELD_TRACE_SEQUENCE,
-            "trace_sequence: this routing number assigns its own trace numbers (setting trace_numbers)");
+        rejection_add(r, FIELD_TRACE_SEQUENCE,
+                      "trace_sequence: this routing number assigns its own trace numbers (setting "
+                      "trace_numbers), so the payment cannot keep its own");
     }
     if (s->level >= LEVEL_MICRO_ADMIT) {
         ach_micro_debit_check(t, r);

@@ -95,8 +95,10 @@ static enum sg_err originators_check(const struct settings *s, char *why, size_t
         const struct originator_settings *o = settings_originator(s, s->shard.originators[i]);
         if (o == NULL) {
             char name[NAME_SIZE_MAX + 1];
-            (void)snprintf(why, why_size, "originators: there is no originator %s",
-                           span_cstr(s->shard.originators[i], name, sizeof name));
+            (void)snprintf(
+                why, why_size,
+                "originators: there is no originator %s. Define it in the top-level originators section",
+                span_cstr(s->shard.originators[i], name, sizeof name));
             return SG_INVALID;
         }
         const struct text_rule rules[] = {
@@ -184,9 +186,9 @@ static enum sg_err refuse_after_check(const struct shard_settings *s, uint32_t l
     for (size_t i = 0; i < s->refuse_after_count; i++) {
         if (ach_reason_at(s->refuse_after[i], level) == NULL &&
             ach_reason_at(s->refuse_after[i], LEVEL_MAX) != NULL) {
-            return text_fail(
-                why, why_size,
-                "refuse_after: R90 needs format version 3. Run 'shardgate upgrade finalize' first");
+            return text_fail(why, why_size,
+                             "refuse_after: R90 needs format version 3 of Shardgate. Run 'shardgate upgrade "
+                             "finalize' first");
         }
         if (ach_reason_at(s->refuse_after[i], level) == NULL || s->refuse_after[i].p[0] != 'R') {
             return text_fail(why, why_size, "refuse_after: expected return codes, such as R02");

@@ -49,7 +49,8 @@ static void file_header(struct ach_check *c, const uint8_t *r)
     }
     if (!IS(r, FH_RECORD_SIZE, "094") || !IS(r, FH_BLOCKING, "10") || !IS(r, FH_FORMAT, "1")) {
         check_tell(c, ACH_RULE_FILE_HEADER, COLUMN(FH_RECORD_SIZE),
-                   "record size, blocking factor and format code are not 094, 10 and 1");
+                   "record size, blocking factor and format code are not 094, 10 and 1, as the file header "
+                   "requires");
     }
 }
 

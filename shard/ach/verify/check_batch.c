@@ -93,7 +93,7 @@ void check_batch_header(struct ach_check *c, const uint8_t *r)
     bool is_advice = c->service_class == 280 && IS(r, BH_SEC, "ADV");
     if (c->service_class != 200 && c->service_class != 220 && c->service_class != 225 && !is_advice) {
         check_tell(c, ACH_RULE_SERVICE_CLASS, COLUMN(BH_SERVICE_CLASS),
-                   "the service class is not 200, 220 or 225");
+                   "the service class is not 200, 220 or 225 (mixed, credits only or debits only)");
     }
     if (c->class == NULL) {
         check_tell(c, ACH_RULE_ENTRY_CLASS, COLUMN(BH_SEC), "the SEC code is unknown");

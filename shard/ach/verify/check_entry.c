@@ -177,7 +177,8 @@ static void direction_look(struct ach_check *c, bool is_inbound)
     }
     bool is_mixed = is_inbound ? c->has_forward : c->has_inbound;
     if (is_mixed && !(c->has_forward && c->has_inbound)) { /* Told once a batch. */
-        check_tell(c, ACH_RULE_CODE, COLUMN(ED_CODE), "returns or NOCs share a batch with forward entries");
+        check_tell(c, ACH_RULE_CODE, COLUMN(ED_CODE),
+                   "returns or NOCs share a batch with forward entries; they need a batch of their own");
     }
     c->has_inbound |= is_inbound;
     c->has_forward |= !is_inbound;
@@ -322,7 +323,7 @@ void check_entry_end(struct ach_check *c, uint8_t next)
     if (is_ruled && c->class->entry == ACH_ENTRY_CTX && DIGITS(e, CX_ADDENDA_COUNT, &told) &&
         told != c->addenda) {
         check_tell_at(c, c->entry_line, ACH_RULE_ADDENDA, COLUMN(CX_ADDENDA_COUNT),
-                      "the number of addenda records does not match the records that follow");
+                      "the number of addenda records does not match the records that follow this CTX entry");
     }
     c->entry_line = 0;
 }

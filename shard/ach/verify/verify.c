@@ -64,7 +64,8 @@ static enum sg_err file_header(struct verifier *v)
         return verify_fail(v, "the file ID modifier is not A to Z or 0 to 9");
     }
     if (!IS(record, FH_RECORD_SIZE, "094") || !IS(record, FH_BLOCKING, "10") || !IS(record, FH_FORMAT, "1")) {
-        return verify_fail(v, "record size, blocking factor and format code are not 094 10 1");
+        return verify_fail(
+            v, "record size, blocking factor and format code are not 094 10 1, as the file header requires");
     }
     return SG_OK;
 }
@@ -166,7 +167,8 @@ static enum sg_err batch_control(struct verifier *v)
         memcmp(record + BC_COMPANY_ID_AT, v->header + BH_COMPANY_ID_AT, BC_COMPANY_ID_SIZE) != 0 ||
         memcmp(record + BC_ODFI_AT, v->header + BH_ODFI_AT, BC_ODFI_SIZE) != 0 ||
         memcmp(record + BC_NUMBER_AT, v->header + BH_NUMBER_AT, BC_NUMBER_SIZE) != 0) {
-        return verify_fail(v, "the batch control differs from its header");
+        return verify_fail(v, "the batch control differs from its header in service class, company ID, "
+                              "originating DFI or batch number");
     }
     if (NUMBER(record, BC_COUNT) != v->batch.records) {
         return verify_fail(v, "the entry/addenda count of the batch is wrong");
@@ -197,7 +199,8 @@ static enum sg_err file_control(struct verifier *v)
     t->trace_first = verify_number(v->first_trace, ED_TRACE_SIZE);
     t->trace_last = verify_number(v->offset != NULL ? v->offset : v->trace, ED_TRACE_SIZE);
     if (v->first_offset != NULL && memcmp(v->first_offset, v->trace, ED_TRACE_SIZE) <= 0) {
-        return verify_fail(v, "the trace numbers of offset entries do not follow all others in the file");
+        return verify_fail(v, "the trace numbers of offset entries do not follow all others in the file; "
+                              "they must be the highest");
     }
     if (NUMBER(record, FC_BATCHES) != t->batches) {
         return verify_fail(v, "the batch count of the file is wrong");

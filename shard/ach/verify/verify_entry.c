@@ -212,7 +212,8 @@ static enum sg_err entry_addenda(struct verifier *v, const uint8_t *entry)
             return verify_fail(v, "the addenda sequence number is out of sequence");
         }
         if (memcmp(record + AD_ENTRY_AT, entry + ED_TRACE_AT + BH_ODFI_SIZE, AD_ENTRY_SIZE) != 0) {
-            return verify_fail(v, "the addenda does not carry its entry's sequence number");
+            return verify_fail(v, "the addenda does not carry its entry's sequence number (the last seven "
+                                  "digits of the trace number)");
         }
     }
     if ((count > 0) != (entry[ED_ADDENDA_AT] == '1')) {
@@ -250,7 +251,8 @@ static enum sg_err passed_entry(struct verifier *v)
             return SG_INVALID;
         }
         if (memcmp(addenda + AD_ENTRY_AT, record + ED_TRACE_AT + BH_ODFI_SIZE, AD_ENTRY_SIZE) != 0) {
-            return verify_fail(v, "the addenda does not carry its entry's sequence number");
+            return verify_fail(v, "the addenda does not carry its entry's sequence number (the last seven "
+                                  "digits of the trace number)");
         }
     }
     if (err == SG_OK && (count > 0) != (record[ED_ADDENDA_AT] == '1')) {
@@ -306,7 +308,8 @@ static enum sg_err returned_entry(struct verifier *v)
     int64_t cents = (int64_t)NUMBER(record, ED_AMOUNT);
     bool is_debit = record[ED_CODE_AT + 1] == '6';
     if (!is_returned(record) || v->service_class != (is_debit ? 225u : 220u)) {
-        return verify_fail(v, "payments and returns, or debits and credits, share a batch");
+        return verify_fail(v, "payments and returns, or debits and credits, share a batch, which is not "
+                              "allowed with dishonored or contested returns");
     }
     if (!verify_routing_number(record + ED_RDFI_AT) || cents == 0) {
         return verify_fail(v, "the receiving DFI or the amount of a dishonored return is wrong");
