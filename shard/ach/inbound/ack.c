@@ -328,8 +328,7 @@ static const char *pattern_check(struct span pattern, unsigned *has)
     }
     for (size_t i = 1; i < pattern.n; i++) {
         if (pattern.p[i] == ' ' && pattern.p[i - 1] == ' ') {
-            return "a pattern has two spaces in a row; use a single space, which matches any number of "
-                   "spaces";
+            return "use a single space, which matches any number of spaces";
         }
     }
     do {
