@@ -45,7 +45,8 @@ static bool needs_value(struct reader *r, enum verb_option o)
 static bool option(struct reader *r, enum verb_option o, const char *value)
 {
     if (r->out->option[o] != NULL) {
-        (void)snprintf(r->why, r->why_size, "--%s is given more than once", option_names[o].name);
+        (void)snprintf(r->why, r->why_size, "--%s is given more than once. Give it only once",
+                       option_names[o].name);
         return false;
     }
     if (option_names[o].value != NULL && value[0] == '\0') {

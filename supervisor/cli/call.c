@@ -62,7 +62,7 @@ json_t *cli_document(const struct cli *c, const struct reply *r)
         json_decref(document);
         (void)cli_fail(c, CLI_FAILED,
                        "the node's response is not valid JSON. The node may run a different version than "
-                       "this CLI; compare 'shardgate version' with the node's");
+                       "this CLI. Compare the output of 'shardgate version' here with the node's version");
         return NULL;
     }
     return document;

@@ -57,7 +57,8 @@ static enum cli_exit check_csv(const struct cli *c)
 {
     bool is_list = !c->layout->is_record || c->args.option[OPTION_MEMBERS] != NULL;
     if (c->args.output == OUTPUT_CSV && (!is_list || verb_is_change(verb_facts(c->verb->kind)))) {
-        return cli_fail(c, CLI_USAGE, "-o csv is only for lists: use -o json");
+        return cli_fail(c, CLI_USAGE,
+                        "-o csv is only for lists, and this command does not print one. Use -o json");
     }
     return CLI_DONE;
 }

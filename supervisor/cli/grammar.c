@@ -12,7 +12,8 @@
 
 const struct verb_arg common_args[] = {
     {.option = OPTION_CONNECT, .help = "Addresses of any of the cluster's nodes (or SHARDGATE_CONNECT)"},
-    {.option = OPTION_CLUSTER, .help = "A cluster in the client configuration (or SHARDGATE_CLUSTER)"},
+    {.option = OPTION_CLUSTER,
+     .help = "Name of a cluster in the client configuration (or SHARDGATE_CLUSTER)"},
     {.option = OPTION_OUTPUT,
      .help = "Output format (default: text); wide adds columns, and csv is for lists"},
     {.option = OPTION_TIMEOUT, .help = "How long to keep trying, such as 500ms or 2m (default: 10s)"},
@@ -23,7 +24,8 @@ const struct verb_arg common_args[] = {
 const struct verb_arg offline_args[] = {
     {.option = OPTION_DATA_DIR, .help = "Read a node's data directory instead of asking the cluster"},
     {.option = OPTION_ARCHIVE, .help = "Read an archive that 'archive create' wrote"},
-    {.option = OPTION_KEY_FILE, .help = "The key-encryption key, for an encrypted data directory"},
+    {.option = OPTION_KEY_FILE,
+     .help = "File with the key-encryption key (storage.key), for an encrypted data directory"},
     {.help = NULL},
 };
 

@@ -68,9 +68,10 @@ enum cli_exit pages_take(struct pages *p, const json_t *page)
 
     p->more = has_more(page, rows, asked(p));
     if (p->more && p->is_begun && next == p->next) {
-        return cli_fail(p->cli, CLI_FAILED,
-                        "the output is incomplete, because the node did not advance the list past %" PRIu64,
-                        next);
+        return cli_fail(
+            p->cli, CLI_FAILED,
+            "the output is incomplete, because the node did not advance the list past position %" PRIu64,
+            next);
     }
     p->is_begun = true;
     p->next = next;
@@ -87,9 +88,11 @@ enum cli_exit pages_next(struct pages *p, json_t **out)
     enum cli_exit status = cli_fetch(p->cli, &r, out);
 
     if (status != CLI_DONE) {
-        return p->is_begun
-                   ? cli_fail(p->cli, status, "the list is incomplete. It ends before %" PRIu64, p->next)
-                   : status;
+        return p->is_begun ? cli_fail(p->cli, status,
+                                      "the list is incomplete, because the request for its next page failed. "
+                                      "It ends before %" PRIu64,
+                                      p->next)
+                           : status;
     }
     status = pages_take(p, *out);
     if (status != CLI_DONE) {
@@ -113,7 +116,8 @@ void pages_say_more(const struct pages *p)
     if (p->more && takes_from) {
         cli_note(p->cli, "there may be more rows. Continue with --from %" PRIu64, p->next);
     } else if (p->more) {
-        cli_note(p->cli, "there may be more rows than --limit %s", p->cli->args.option[OPTION_LIMIT]);
+        cli_note(p->cli, "there may be more rows than --limit %s. Raise --limit to see them",
+                 p->cli->args.option[OPTION_LIMIT]);
     }
 }
 

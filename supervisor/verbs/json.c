@@ -96,7 +96,8 @@ enum sg_err call_view_begin(struct call_view *v)
 
     if (err != SG_OK) {
         v->view.err = err;
-        (void)snprintf(v->view.why, sizeof v->view.why, "cannot read this node's store. Try another node");
+        (void)snprintf(v->view.why, sizeof v->view.why,
+                       "cannot read this node's store (its database). Try another node");
         return err;
     }
     rows_init(&v->rows, v->kv, txn, v->rows.group);

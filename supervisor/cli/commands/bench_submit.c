@@ -67,9 +67,9 @@ static enum cli_exit ask_sample(struct cli *c, struct aba shard, struct transfer
         return cli_fail_err(c, reply.err, reply.text);
     }
     if (settings_decode(reply.data, &c->arena, &s) != SG_OK) {
-        return cli_fail(
-            c, CLI_FAILED,
-            "cannot read the cluster's settings, because it runs a different version than this CLI");
+        return cli_fail(c, CLI_FAILED,
+                        "cannot read the cluster's settings, because it runs a different version than this "
+                        "CLI. Use a CLI of the cluster's version");
     }
     if (!s.shard.test) {
         return cli_fail(c, CLI_REFUSED,

@@ -135,7 +135,7 @@ static bool part_text(struct bundle *b, enum request_kind kind, const struct rep
     }
     json_t *document = json_loadb(r->json.n == 0 ? "" : (const char *)r->json.p, r->json.n, 0, NULL);
     if (document == NULL) {
-        (void)snprintf(why, why_size, "the response is not valid JSON");
+        (void)snprintf(why, why_size, "the node's response is not valid JSON");
         return false;
     }
     if (kind == REQUEST_NODES_LOG) {

@@ -226,7 +226,9 @@ enum sg_err export_out_end(struct export_out *o, struct sha256 *sums, char *why,
     all = parts(o, &count);
     for (size_t i = 0; i < count && o->error == 0; i++) {
         if (!is_as_written(o, &all[i])) {
-            (void)snprintf(why, why_size, "archive file %s differs from what was written. Check the disk",
+            (void)snprintf(why, why_size,
+                           "archive file %s differs from what was written when it is read back. Check the "
+                           "disk, and create the archive again",
                            all[i].path);
             return SG_CORRUPT;
         }

@@ -151,8 +151,8 @@ static enum cli_exit wait_for_fence(struct cli *c, struct aba shard)
         }
         if (!is_pending || cli_left_ms(c) < 2 * FENCE_POLL_MS || !cli_wait(FENCE_POLL_MS)) {
             return cli_fail(c, CLI_REFUSED,
-                            "cannot withdraw the staged copy, so the bank may have the file. Do not deliver "
-                            "it manually%s",
+                            "cannot withdraw the staged copy from the bank's server, so the bank may have "
+                            "the file. Do not deliver it manually%s",
                             is_pending ? ". Repeat this command later, or cancel it with --undo" : "");
         }
     }
@@ -178,10 +178,10 @@ enum cli_exit run_file_take(struct cli *c)
     if (status == CLI_DONE && takes && json_object_get(answer, "proposal") == NULL) {
         status = wait_for_fence(c, shard);
         if (status == CLI_DONE && cli_write_file(c, path, span_bytes(&file)) != CLI_DONE) {
-            status = cli_fail(
-                c, CLI_FAILED,
-                "the file is taken, and will not be uploaded. Run this command again with another --out, "
-                "or give the file back with --undo");
+            status =
+                cli_fail(c, CLI_FAILED,
+                         "the file is taken, and will not be uploaded, but it could not be saved here. Run "
+                         "this command again with another --out, or allow the upload again with --undo");
         }
     }
     if (status == CLI_DONE) {

@@ -66,7 +66,8 @@ static enum cli_exit failed(const struct init *i, const char *path, int error)
 static enum cli_exit place(const struct init *i, const char *what, char path[PATH_SIZE])
 {
     if (snprintf(path, PATH_SIZE, "%s/%s", i->dir, what) >= PATH_SIZE) {
-        return cli_fail(i->cli, CLI_USAGE, "%s: the path is too long", i->dir);
+        return cli_fail(i->cli, CLI_USAGE, "%s: the path is too long. Choose a shorter directory path",
+                        i->dir);
     }
     for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
         *slash = '\0';
@@ -137,11 +138,11 @@ static enum cli_exit take_ca(struct init *i)
 
     if (err == SG_OK) {
         err = get(i, "ca.key", &i->ca.key);
-        return err == SG_OK
-                   ? CLI_DONE
-                   : cli_fail(i->cli, CLI_FAILED,
-                              "cannot sign certificates without %s/ca.key. Restore it from where you keep it",
-                              i->dir);
+        return err == SG_OK ? CLI_DONE
+                            : cli_fail(i->cli, CLI_FAILED,
+                                       "cannot sign certificates without %s/ca.key, the private key of the "
+                                       "cluster's CA. Copy it back from where you keep it",
+                                       i->dir);
     }
     if (err != SG_NOTFOUND) {
         return CLI_FAILED;
@@ -447,7 +448,10 @@ static enum cli_exit take_cluster(struct init *i)
         return cli_fail(i->cli, CLI_FAILED, "%s", why);
     }
     if (err == SG_OK && named != NULL && strcmp(named, i->before.cluster) != 0) {
-        return cli_fail(i->cli, CLI_USAGE, "%s already belongs to cluster %s", i->dir, i->before.cluster);
+        return cli_fail(i->cli, CLI_USAGE,
+                        "%s already belongs to cluster %s. Omit --cluster, or choose another directory for "
+                        "the new cluster",
+                        i->dir, i->before.cluster);
     }
     named = err == SG_OK ? i->before.cluster : named != NULL ? named : slash != NULL ? slash + 1 : i->dir;
     if (!catalog_is_name(span_str(named))) {
@@ -509,7 +513,10 @@ static enum cli_exit revoke_one(struct init *i, const char *owner)
     (void)snprintf(file, sizeof file, "%.*ss/%s/cert.pem", (int)(name - 1 - owner), owner, name);
     enum sg_err err = get(i, file, &cert);
     if (err != SG_OK) {
-        return err == SG_NOTFOUND ? cli_fail(i->cli, CLI_USAGE, "%s/%s: no such certificate", i->dir, file)
+        return err == SG_NOTFOUND ? cli_fail(i->cli, CLI_USAGE,
+                                             "%s/%s: no such certificate, so nothing was revoked. Check the "
+                                             "name that you gave with --revoke",
+                                             i->dir, file)
                                   : CLI_FAILED;
     }
     enum cli_exit status = spread_revoked(i, span_bytes(&cert));
@@ -595,10 +602,13 @@ enum cli_exit run_init(struct cli *c)
     }
     i.dir = dir;
     if (strlen(i.dir) > PATH_SIZE_MAX - 1 || (one != NULL && revoked != NULL)) {
-        return cli_fail(c, CLI_USAGE, "the path is too long, or both --certificate and --revoke were given");
+        return cli_fail(c, CLI_USAGE,
+                        "the path is too long, or both --certificate and --revoke were given. Use a shorter "
+                        "directory path, and only one of the two options");
     }
     if ((one != NULL && !is_owner(one)) || (revoked != NULL && !is_owner(revoked))) {
-        return cli_fail(c, CLI_USAGE, "expected user/NAME, service/NAME or node/NAME");
+        return cli_fail(c, CLI_USAGE,
+                        "invalid --certificate or --revoke: expected user/NAME, service/NAME or node/NAME");
     }
     if (address != NULL && (one == NULL || strncmp(one, "node/", 5) != 0)) {
         return cli_fail(c, CLI_USAGE, "--address needs --certificate node/NAME");

@@ -282,8 +282,10 @@ enum cli_exit submit_status(const struct cli *c, const size_t counts[VERDICTS], 
                         open, open == 1 ? "" : "s");
     }
     if (counts[REFUSED] > 0) { /* Submitting again changes nothing until the reason is gone. */
-        return cli_fail(c, CLI_REFUSED, "%zu %s refused and not processed. See the reason above",
-                        counts[REFUSED], counts[REFUSED] == 1 ? "payment was" : "payments were");
+        return cli_fail(
+            c, CLI_REFUSED,
+            "%zu %s refused and not processed. Fix the cause shown above, then submit the same input again",
+            counts[REFUSED], counts[REFUSED] == 1 ? "payment was" : "payments were");
     }
     if (counts[UNAVAILABLE] > 0) {
         return cli_fail(c, CLI_UNREACHED,

@@ -137,7 +137,8 @@ static void sum_up(struct verification *v)
                   json_sprintf("%" PRIu64 "; the latest, by %s, covers all records through %" PRIu64,
                                v->signatures, v->signed_by, v->signed_up_to));
     } else if (v->signatures == 0) {
-        add_check(v, json_null(), "signatures", json_string("none (only nodes with certificates sign)"));
+        add_check(v, json_null(), "signatures",
+                  json_string("none (only nodes that have TLS certificates sign the audit trail)"));
     }
 }
 
@@ -169,9 +170,10 @@ enum cli_exit run_audit_verify(struct cli *c)
         json_decref(document);
     }
     if (status == CLI_DONE && !v.is_sound) {
-        status = cli_fail(c, CLI_CORRUPT,
-                          "the audit trail has been altered. Compare it with another node's (--connect or "
-                          "--data-dir) and with the exported copy");
+        status = cli_fail(
+            c, CLI_CORRUPT,
+            "the audit trail has been altered. Compare it with another node's audit trail (use --connect or "
+            "--data-dir), and with any copy that you saved with 'shardgate audit export'");
     }
     tls_identity_unref(own);
     json_decref(v.checks);

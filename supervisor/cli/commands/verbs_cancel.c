@@ -70,7 +70,9 @@ static enum cli_exit count_of(struct cli *c, const char *file, struct aba *shard
     json_decref(document);
     if (entries < 1 || entries > ENTRIES_MAX) {
         status = cli_fail(c, CLI_FAILED,
-                          "%s does not record how many payments its file has. Cancel them one by one", first);
+                          "payment %s does not record how many payments its file has, so the submitted "
+                          "file's payments cannot be canceled together. Cancel them one by one",
+                          first);
     }
     *count = (size_t)entries;
     return status;
@@ -103,8 +105,10 @@ static void say_rest(const struct cancelling *x, const struct cancelled *sum)
 {
     char aba[ABA_TEXT_SIZE];
     if (sum->open > 0) {
-        (void)cli_fail(x->cli, sum->status, "%zu payment%s may not be canceled. Cancel %s again", sum->open,
-                       sum->open == 1 ? "" : "s", x->file);
+        (void)cli_fail(
+            x->cli, sum->status,
+            "the cancellation of %zu payment%s was not confirmed. Cancel %s again, which is safe to repeat",
+            sum->open, sum->open == 1 ? "" : "s", x->file);
     }
     if (sum->late > 0) {
         (void)cli_fail(x->cli, sum->status,
@@ -118,8 +122,8 @@ static void say_rest(const struct cancelling *x, const struct cancelled *sum)
                        "directories, and cancel %s again in a minute%s",
                        sum->absent, sum->absent == 1 ? "payment has" : "payments have", x->file,
                        x->errs[0] == SG_OK ? ". If the same number is missing then, no more will arrive"
-                                           : ". Its first payment is not canceled, so the missing ones will "
-                                             "be accepted if the file is submitted again");
+                                           : ". The file's first payment is not canceled, so the missing "
+                                             "ones will be accepted if the file is submitted again");
     }
 }
 

@@ -40,8 +40,9 @@ static enum cli_exit finish(struct cli *c, json_t *rows)
     cli_show(c, document);
     json_decref(document);
     if (failed > 0) {
-        return cli_fail(c, CLI_FAILED, "%zu FAIL, %zu WARN. Each of these rows says what to do", failed,
-                        warned);
+        return cli_fail(c, CLI_FAILED,
+                        "%zu FAIL, %zu WARN. Each row marked FAIL or WARN in the output says what to do",
+                        failed, warned);
     }
     return warned > 0 && c->args.option[OPTION_CHECK] != NULL ? CLI_DEGRADED : CLI_DONE;
 }
@@ -114,7 +115,9 @@ static bool look_at_drill(struct cli *c, const struct cluster_settings *all, con
         char at[TIME_TEXT_SIZE];
         if (all->shards[i].test) {
             if (cli_last_drill(c, all->shards[i].routing_number, r->what, at) != CLI_DONE) {
-                add(rows, "WARN", "-", r->check, "cannot read the drill history");
+                add(rows, "WARN", "-", r->check,
+                    "cannot read the drill history of a test shard. Check the cluster with 'shardgate "
+                    "status'");
                 return false;
             }
             int days = days_since(at);
@@ -124,11 +127,11 @@ static bool look_at_drill(struct cli *c, const struct cluster_settings *all, con
     }
     if (newest < 0 || newest >= DRILL_OLD_DAYS) {
         add(rows, "WARN", "-", r->check,
-            arena_printf(&c->arena, "none in the last %d days. Run 'shardgate drill %s %s%s", DRILL_OLD_DAYS,
-                         r->verb, aba, r->advice));
+            arena_printf(&c->arena, "no such drill has run in the last %d days. Run 'shardgate drill %s %s%s",
+                         DRILL_OLD_DAYS, r->verb, aba, r->advice));
     } else {
         add(rows, "OK", "-", r->check,
-            arena_printf(&c->arena, "the last one was %d day%s ago", newest, newest == 1 ? "" : "s"));
+            arena_printf(&c->arena, "the last such drill was %d day%s ago", newest, newest == 1 ? "" : "s"));
     }
     return true;
 }
@@ -149,7 +152,9 @@ static void look_at_drills(struct cli *c, json_t *rows)
 
     if (cli_ask(c, &r, &reply) != SG_OK ||
         cluster_yaml_parse(reply.data, "export", &c->arena, &all, why, sizeof why) != SG_OK) {
-        add(rows, "WARN", "-", "drill", "cannot read the configuration, so the drill history is unknown");
+        add(rows, "WARN", "-", "drill",
+            "cannot read the configuration, so the drill history is unknown. Check the cluster with "
+            "'shardgate status'");
         return;
     }
     for (size_t i = 0; i < all.shards_count; i++) {

@@ -218,7 +218,8 @@ enum cli_exit run_endpoint_keys(struct cli *c)
     cli_show(c, document);
     if (!line_to_paste(rows, &line)) {
         status = cli_fail(c, CLI_FAILED,
-                          "no node received a host key. For the cause, see the WHY column of the table");
+                          "no node received a host key from the bank's SFTP server. For the cause, see the "
+                          "WHY column of the table");
     } else if (!do_nodes_agree(rows)) {
         status = cli_fail(c, CLI_FAILED,
                           "the nodes received different host keys. The bank may run several servers, or a "

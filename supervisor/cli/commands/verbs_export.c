@@ -106,8 +106,8 @@ static enum cli_exit take_bytes(struct export *x, enum request_kind kind, const 
     if (status == CLI_DONE && !has_gone &&
         strcmp(hex_text(span_of(&found, SHA256_SIZE), hex), text_of(row, "sha256")) != 0) {
         status = cli_fail(x->cli, CLI_CORRUPT,
-                          "%s of shard %s does not match its stored record. Nothing was exported. Run "
-                          "'shardgate files verify', and check that node's disk",
+                          "%s of shard %s does not match its stored record. Nothing was exported. Check the "
+                          "file (see 'shardgate help files verify') and the disk of the node that served it",
                           text_of(row, "name"), x->aba);
     }
     (void)snprintf(name, sizeof name, "%s/%" PRIu64 "-%.300s", room, number_of(row, "id"),
@@ -161,7 +161,8 @@ static enum cli_exit take_members(struct export *x, const json_t *file)
         x->payments - before != (json_int_t)number_of(file, "entries")) {
         return cli_fail(x->cli, CLI_CORRUPT,
                         "file %s of shard %s has a payment count of %" PRIu64
-                        ", but the node returned %" JSON_INTEGER_FORMAT ". Nothing was exported",
+                        ", but the node returned %" JSON_INTEGER_FORMAT
+                        ". Nothing was exported. Check for damaged data with 'shardgate fsck --all'",
                         text_of(file, "name"), x->aba, number_of(file, "entries"), x->payments - before);
     }
     return status;

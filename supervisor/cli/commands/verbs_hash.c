@@ -98,7 +98,7 @@ static void find_why(struct comparison *m, struct replica *r, uint32_t timeout_m
         r->why = stopped_why(m, document);
         json_decref(document);
     }
-    r->why = r->why == NULL ? "the node is not serving its replica" : r->why;
+    r->why = r->why == NULL ? "the node is not serving its replica of this shard" : r->why;
 }
 
 static void ask(struct comparison *m, struct replica *r)
@@ -116,7 +116,7 @@ static void ask(struct comparison *m, struct replica *r)
         return;
     }
     if (r->address == NULL) {
-        r->why = "its address is unknown";
+        r->why = "the node's address is unknown";
         return;
     }
     if (r->client == NULL &&
@@ -353,8 +353,8 @@ enum cli_exit run_hash(struct cli *c)
     if (status == CLI_CORRUPT && !offline) {
         return cli_fail(c, status,
                         "replicas have different state at the same log index (position in the shard's "
-                        "history), so one has wrong data. Investigate before the next file is uploaded; see "
-                        "'shardgate help replica rebuild'");
+                        "history), so one of them has wrong data. Find out which before the next file is "
+                        "uploaded. To repair it, see 'shardgate help replica rebuild'");
     }
     return status;
 }

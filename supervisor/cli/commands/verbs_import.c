@@ -20,7 +20,7 @@ static enum cli_exit write_both(struct cli *c, const char *dir, const struct gat
     char cluster[PATH_SIZE_MAX + 16];
     char node[PATH_SIZE_MAX + 16];
     if (strlen(dir) > PATH_SIZE_MAX) {
-        return cli_fail(c, CLI_USAGE, "--out: the path is too long");
+        return cli_fail(c, CLI_USAGE, "--out: the path is too long. Choose a shorter directory path");
     }
     (void)snprintf(cluster, sizeof cluster, "%s/cluster.yaml", dir);
     (void)snprintf(node, sizeof node, "%s/node.yaml", dir);

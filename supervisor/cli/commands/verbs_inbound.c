@@ -113,7 +113,9 @@ enum cli_exit run_inbound_put(struct cli *c)
     struct put p = {.cli = c, .shard = cli_shard(c)};
     enum cli_exit status = cli_read(c, c->args.words[1], INBOUND_SIZE_MAX_BYTES, &text);
     if (status == CLI_DONE && text.n == 0) {
-        status = cli_fail(c, CLI_FAILED, "%s is empty", c->args.words[1]);
+        status =
+            cli_fail(c, CLI_FAILED, "%s is empty, so nothing was imported. Get the file from the bank again",
+                     c->args.words[1]);
     }
     if (status == CLI_DONE) {
         p.data = span_bytes(&text);

@@ -119,7 +119,8 @@ enum cli_exit run_file_verify(struct cli *c)
 
     if (status == CLI_DONE && !json_is_true(json_object_get(document, "ok"))) {
         status = cli_fail(c, CLI_CORRUPT,
-                          "the file does not match what was sealed. Do not deliver it to the bank manually");
+                          "the file does not match what was sealed (the contents and checksum recorded when "
+                          "it was built). Do not deliver it to the bank manually");
     }
     json_decref(document);
     return status;

@@ -126,8 +126,9 @@ static void show(const struct cli *c, const json_t *o)
         return;
     }
     bytes_printf(&line, "%s %s", leads_text(o, "routing_number"),
-                 c->verb->kind == REQUEST_SHARDS_PROMOTE ? "has its own lane:"
-                                                         : "shares a lane with other shards:");
+                 c->verb->kind == REQUEST_SHARDS_PROMOTE
+                     ? "has its own lane (thread and database):"
+                     : "shares a lane (thread and database) with other shards:");
     json_array_foreach(json_object_get(o, "replicas"), i, row)
     {
         bytes_printf(&line, "%s ", i == 0 ? "" : ",");
@@ -174,6 +175,7 @@ enum cli_exit run_own_lane(struct cli *c)
     return status == CLI_DONE || !is_begun
                ? status
                : cli_fail(c, status,
-                          "%zu of %zu nodes have moved the shard. Run the same command again to finish",
+                          "only %zu of %zu nodes have moved the shard to its new lane (thread and database). "
+                          "Run the same command again to finish",
                           moved, count);
 }

@@ -491,7 +491,8 @@ enum cli_exit run_events(struct cli *c)
     if (o[OPTION_LIMIT] != NULL && o[OPTION_FROM] == NULL) {
         if (o[OPTION_TAIL] != NULL || o[OPTION_KIND] != NULL || o[OPTION_SINCE] != NULL) {
             return cli_fail(c, CLI_USAGE,
-                            "--limit counts from the oldest event. Use --tail for the latest events");
+                            "--limit counts from the oldest event, and cannot be combined with --tail, "
+                            "--kind or --since. Use --tail for the latest events");
         }
         c->args.option[OPTION_FROM] = "0";
     }

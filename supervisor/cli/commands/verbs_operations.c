@@ -109,7 +109,9 @@ enum cli_exit run_operation(struct cli *c)
         struct span client = verb_default_client(span_str(address), &c->arena);
         if (client.n == 0) {
             return cli_fail(c, CLI_USAGE,
-                            "missing --client ADDR: the client port cannot be derived from %.200s", address);
+                            "missing --client ADDR: the node's address for clients cannot be derived from "
+                            "%.200s. Give it as HOST:PORT",
+                            address);
         }
         cli_argument_span(c, &r, "client", client);
     }

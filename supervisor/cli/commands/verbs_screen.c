@@ -82,7 +82,8 @@ static enum cli_exit check_named(struct cli *c)
     }
     return c->verb->kind != REQUEST_TRANSFERS_PAID
                ? CLI_DONE
-               : cli_ask_person(c, "the named payments will count as paid, and will never be sent");
+               : cli_ask_person(
+                     c, "the named payments will count as paid outside Shardgate, and will never be sent");
 }
 
 /* Each payment is decided by itself: one that comes too late keeps no other. */

@@ -127,8 +127,8 @@ enum cli_exit run_drain(struct cli *c)
     json_decref(document);
     if (!is_known) {
         return cli_fail(c, CLI_UNKNOWN,
-                        "the node is drained, but did not report which shards it leads. Run the command "
-                        "again, or check with 'shardgate shards list --node %s'",
+                        "the node is drained, but did not report which shards it still leads. Run the "
+                        "command again, or check with 'shardgate shards list --node %s'",
                         node);
     }
     return count == 0

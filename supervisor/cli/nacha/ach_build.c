@@ -60,7 +60,9 @@ static enum cli_exit configure(struct cli *c, struct aba shard, struct bytes *se
     const char *path = c->args.option[OPTION_CONFIG];
     struct paper_catalog p;
     if (path == NULL) {
-        return cli_fail(c, CLI_USAGE, "missing --config: give the configuration to build the files with");
+        return cli_fail(c, CLI_USAGE,
+                        "missing --config: give the cluster configuration file (as for 'shardgate apply') to "
+                        "build the files with");
     }
     enum cli_exit status = paper_apply(c, path, &p);
     if (status != CLI_DONE) {
@@ -98,9 +100,11 @@ static enum cli_exit fail_trial(const struct building *b, enum sg_err err, const
 {
     progress_end();
     if (!b->is_open) {
-        return cli_fail(b->cli, CLI_FAILED, "cannot open the scratch store: %s", b->why_closed);
+        return cli_fail(b->cli, CLI_FAILED,
+                        "cannot open the scratch store, a temporary database in TMPDIR: %s", b->why_closed);
     }
-    return err == SG_IO ? scratch_fail(b->cli, "the payments exceed the free space, or half of 'ulimit -v'")
+    return err == SG_IO ? scratch_fail(b->cli, "the payments need more than the free space there, or more "
+                                               "than half of the memory limit 'ulimit -v'")
                         : cli_fail(b->cli, CLI_FAILED, "%s", why);
 }
 

@@ -63,7 +63,7 @@ enum cli_exit scratch_rewind(const struct cli *c, FILE *f)
     if (fflush(f) != 0 || fseeko(f, 0, SEEK_SET) != 0) {
         return scratch_fail(c, strerror(errno));
     }
-    return ferror(f) != 0 ? scratch_fail(c, "the write was incomplete") : CLI_DONE;
+    return ferror(f) != 0 ? scratch_fail(c, "a write to it was incomplete") : CLI_DONE;
 }
 
 /* --- Inputs ------------------------------------------------------------------------------------ */
@@ -72,7 +72,8 @@ enum cli_exit scratch_rewind(const struct cli *c, FILE *f)
 static void on_bus(int number)
 {
     static const char text[] =
-        "\nshardgate: a file was truncated or became unreadable while in use. The output is incomplete\n";
+        "\nshardgate: a file was truncated or became unreadable while in use. The output is incomplete. "
+        "Check the input file and the disk, and run the command again\n";
     (void)number;
     ssize_t written = write(STDERR_FILENO, text, sizeof text - 1);
     (void)written;

@@ -77,8 +77,8 @@ static void take_settings(struct ach_file *f)
     }
     if (!ach_submission_settings(&reply, &f->arena, &f->settings)) {
         keep(f, CLI_FAILED,
-             span_str(
-                 "cannot validate files for the cluster, because it runs a different version than this CLI"));
+             span_str("cannot validate files for the cluster, because it runs a different version than this "
+                      "CLI. Use a CLI of the cluster's version"));
     }
 }
 

@@ -80,7 +80,7 @@ static bool read_sums(struct export_sums *s, void (*look)(void *impl, const char
     }
     is_sound = is_sound && ferror(f) == 0;
     (void)fclose(f);
-    return is_sound || damaged(s, EXPORT_SUMS, "a line cannot be read", why, why_size);
+    return is_sound || damaged(s, EXPORT_SUMS, "a line of this checksum list cannot be read", why, why_size);
 }
 
 static void keep_list(void *lists, const char *line)
@@ -98,7 +98,7 @@ struct export_sums *export_sums_open(const char *dir, char *why, size_t why_size
     /* about.json is listed last, so a SHA256SUMS that was cut short lacks it. */
     if (read_sums(s, keep_list, s->lists, why, why_size) &&
         (json_object_get(s->lists, EXPORT_ABOUT) != NULL ||
-         damaged(s, EXPORT_SUMS, "the list is incomplete", why, why_size)) &&
+         damaged(s, EXPORT_SUMS, "this checksum list is incomplete", why, why_size)) &&
         export_sums_verify_list(s, EXPORT_ABOUT, why, why_size)) {
         return s;
     }

@@ -601,7 +601,8 @@ static enum sg_err find_payments(struct search *s)
     }
     if (request_arg(s->request, "status").n > 0) {
         return fail(s, SG_INVALID,
-                    "an archive cannot be filtered by status, because older archives have none. Use --state");
+                    "an archive cannot be filtered by status, because older archives do not record a "
+                    "payment's status. Use --state instead");
     }
     return list_rows(s, "transfers", "transfers", &f);
 }

@@ -108,7 +108,8 @@ static enum sg_err died(const char *lane_dir, int status, const char *last_words
     int signo = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     return fail(a, out, SG_CORRUPT,
                 arena_printf(a,
-                             "cannot read %s: the reader stopped (%s%s%s). The file is damaged or truncated",
+                             "cannot read %s: the reader stopped (%s%s%s). The file is damaged or truncated. "
+                             "Use another node's data directory",
                              lane_dir, signo == 0 ? "internal error" : strsignal(signo),
                              last_words[0] == '\0' ? "" : " after ", last_words));
 }
@@ -128,7 +129,9 @@ static enum lane_found end_of_child(pid_t pid, const char *lane_dir, struct span
         return LANE_UNREADABLE;
     }
     if (reply_decode(arena_dup(a, data), a, out) != SG_OK) {
-        (void)fail(a, out, SG_CORRUPT, arena_printf(a, "cannot read %s: the data is invalid", lane_dir));
+        (void)fail(a, out, SG_CORRUPT,
+                   arena_printf(a, "cannot read %s: the data is invalid. Use another node's data directory",
+                                lane_dir));
         return LANE_UNREADABLE;
     }
     return (enum lane_found)code;
@@ -213,9 +216,10 @@ static enum sg_err lanes_find(const char *dir, struct lanes *l, struct arena *a,
     (void)closedir(d);
     if (l->count == 0) {
         bool is_parent = access(arena_printf(a, "%s/data/lane-0", dir), F_OK) == 0;
-        return fail(a, out, SG_NOTFOUND,
-                    arena_printf(a, "%s is not a node's data directory (data_dir): it has no lane-0%s", dir,
-                                 is_parent ? ". Use its subdirectory named data" : ""));
+        return fail(
+            a, out, SG_NOTFOUND,
+            arena_printf(a, "%s is not a node's data directory (data_dir): it has no lane-0 subdirectory%s",
+                         dir, is_parent ? ". Use its subdirectory named data" : ""));
     }
     qsort(l->numbers, l->count, sizeof l->numbers[0], by_number);
     return SG_OK;
@@ -253,7 +257,8 @@ static enum sg_err ask_shard(const struct lanes *l, const struct request *r, str
         return out->err;
     }
     if (r->routing_number.n == AUDIT_GROUP) {
-        return fail(a, out, SG_NOTFOUND, arena_printf(a, "%s has no audit trail", l->dir));
+        return fail(a, out, SG_NOTFOUND,
+                    arena_printf(a, "%s has no audit trail. Try another node's data directory", l->dir));
     }
     char word[SHELL_WORD_SIZE(PATH_SIZE_MAX)];
     return fail(

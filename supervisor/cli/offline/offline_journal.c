@@ -157,11 +157,14 @@ static enum sg_err list_look(void *impl, struct kv_txn *txn, struct disk *disk, 
         return SG_OK;
     }
     if (err != SG_OK) {
-        (void)snprintf(why, why_size, "cannot read the store's journal position");
+        (void)snprintf(
+            why, why_size,
+            "cannot read from the database which journal (write-ahead log) records it already contains");
         return err;
     }
     if (disk->ops == NULL || disk->ops->size(disk->impl) == 0) {
-        (void)snprintf(why, why_size, "the journal is missing");
+        (void)snprintf(why, why_size,
+                       "the journal is missing (the write-ahead log with the node's latest writes)");
         return SG_CORRUPT;
     }
     err = journal_read(disk, l->epoch, l->after, take, l, &last, why, why_size);
@@ -181,7 +184,7 @@ enum sg_err offline_journal_rows(const char *lane_dir, struct kv *store, size_t 
     bool is_read = txn != NULL;
     kv_abort(store, txn);
     if (err != SG_OK && why[0] == '\0') {
-        (void)snprintf(why, why_size, "cannot read the journal");
+        (void)snprintf(why, why_size, "cannot read the journal (the node's write-ahead log)");
     }
     return is_read ? SG_OK : err;
 }

@@ -200,7 +200,7 @@ static enum sg_err list_shard(struct reading *g, uint64_t group, json_t *list)
 static enum lane_found journal_failed(struct reading *g, json_t *document)
 {
     char text[sizeof g->now.why + 64];
-    (void)snprintf(text, sizeof text, "%s. Terms and logs may be older than what this node acknowledged",
+    (void)snprintf(text, sizeof text, "%s. The node's latest votes and Raft log entries may be missing",
                    g->now.why);
     return document == NULL ? answer_error(g, SG_CORRUPT, text)
                             : answer_document(g, document, SG_CORRUPT, text);
@@ -261,7 +261,10 @@ static enum sg_err load_keys(struct reading *g, const char *lane_dir, const char
     }
     keyring_add(g->keys, KEY_OUTER, secret);
     if (catalog_keys_open(m, g->keys) != 0) {
-        (void)snprintf(why, WHY_SIZE, "%s is not the key-encryption key of this data directory", path);
+        (void)snprintf(why, WHY_SIZE,
+                       "%s is not the key-encryption key of this data directory. Give this cluster's "
+                       "storage.key with --key-file",
+                       path);
         err = SG_REFUSED;
     }
 out:

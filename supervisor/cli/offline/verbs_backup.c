@@ -67,7 +67,7 @@ static enum sg_err open_lane(void *impl, size_t lane, struct kv **kv, struct kv_
     struct directory *d = impl;
     const struct lmdb_options options = {.dir = d->name, .name = d->name, .read_only = true};
     if (!lane_path(d, lane, d->name)) {
-        (void)snprintf(why, why_size, "%s has no lane-%zu", d->path, lane);
+        (void)snprintf(why, why_size, "%s has no lane-%zu subdirectory", d->path, lane);
         return SG_NOTFOUND;
     }
     enum sg_err err = lmdb_kv_open(&options, &d->store, why, why_size);
@@ -127,7 +127,8 @@ static enum cli_exit open_directory(const struct cli *c, struct directory *d, st
     }
     return lane_path(d, 0, path)
                ? CLI_DONE
-               : cli_fail(c, CLI_FAILED, "%s is not a node's data directory (data_dir): it has no lane-0",
+               : cli_fail(c, CLI_FAILED,
+                          "%s is not a node's data directory (data_dir): it has no lane-0 subdirectory",
                           d->path);
 }
 
@@ -153,16 +154,18 @@ static enum cli_exit show_taken(const struct cli *c, const struct take_result *t
     cli_show(c, o);
     json_decref(o);
     if (taken->lost_lane != 0) {
-        return cli_fail(c, CLI_CORRUPT,
-                        "lane-%u of the data directory is missing or empty, so this backup lacks its Raft "
-                        "groups. Put the directory back, or also back up another node",
-                        taken->lost_lane);
+        return cli_fail(
+            c, CLI_CORRUPT,
+            "lane-%u of the data directory is missing or empty, so this backup lacks the shards that were "
+            "stored in it. Put that subdirectory back and repeat the backup, or also back up another node",
+            taken->lost_lane);
     }
-    return taken->damaged == 0 ? CLI_DONE
-                               : cli_fail(c, CLI_CORRUPT,
-                                          "this backup cannot restore %zu of %zu Raft groups because of "
-                                          "damage on this node. Also back up another node (%s)",
-                                          taken->damaged, taken->groups, taken->why);
+    return taken->damaged == 0
+               ? CLI_DONE
+               : cli_fail(c, CLI_CORRUPT,
+                          "this backup cannot restore %zu of %zu Raft groups (shards or cluster-wide data) "
+                          "because of damage on this node. Also back up another node (%s)",
+                          taken->damaged, taken->groups, taken->why);
 }
 
 static enum cli_exit take(struct cli *c, bool must_be_stopped)
@@ -219,12 +222,12 @@ static enum cli_exit take_apart(struct cli *c, bool must_be_stopped)
     if (pid < 0) {
         return cli_fail(c, CLI_FAILED, "%s", strerror(errno));
     }
-    return WIFEXITED(status)
-               ? (enum cli_exit)WEXITSTATUS(status)
-               : cli_fail(c, CLI_CORRUPT,
-                          "cannot read %s (%s): a store is damaged or truncated. If other nodes are up, "
-                          "start this node and it repairs its stores. Otherwise use another node's data",
-                          c->args.option[OPTION_DATA_DIR], strsignal(WTERMSIG(status)));
+    return WIFEXITED(status) ? (enum cli_exit)WEXITSTATUS(status)
+                             : cli_fail(c, CLI_CORRUPT,
+                                        "cannot read %s (%s): a store is damaged or truncated. If other "
+                                        "nodes are up, start this node, which then repairs its data from "
+                                        "them. Otherwise, use another node's data directory",
+                                        c->args.option[OPTION_DATA_DIR], strsignal(WTERMSIG(status)));
 }
 
 enum cli_exit run_backup_take(struct cli *c)
@@ -305,8 +308,8 @@ enum cli_exit run_backup_verify(struct cli *c)
     }
     return damaged == 0 ? CLI_DONE
                         : cli_fail(c, CLI_CORRUPT,
-                                   "the backup lacks Raft groups that were damaged on its node (%zu in all). "
-                                   "Restore those from another backup",
+                                   "the backup lacks Raft groups (shards or cluster-wide data) that were "
+                                   "damaged on its node (%zu in all). Restore those from another backup",
                                    damaged);
 }
 
@@ -322,11 +325,14 @@ static enum cli_exit make_plan(struct cli *c, const char *path, const struct key
                                          .now_ms = now_ms(),
                                          .is_forced = c->args.option[OPTION_FORCE] != NULL};
     if (options.reason == NULL) {
-        return cli_fail(c, CLI_USAGE, "missing required option --reason TEXT, which is recorded in the plan");
+        return cli_fail(c, CLI_USAGE,
+                        "missing required option --reason TEXT, which is recorded in the recovery plan");
     }
     if (access(path, F_OK) == 0) {
         return cli_fail(c, CLI_REFUSED,
-                        "%s already exists, and nodes may have applied it. Choose another file name", path);
+                        "%s already exists, and nodes may have applied it as their recovery plan. Choose "
+                        "another file name for the new plan",
+                        path);
     }
     enum sg_err err = plan_make(&options, plan, why, sizeof why);
     if (err != SG_OK) {
@@ -471,9 +477,10 @@ enum cli_exit run_recover_approve(struct cli *c)
     char who[CALLER_SIZE];
     char why[ARCHIVE_WHY_SIZE];
     if (c->access.tls == NULL) {
-        return cli_fail(c, CLI_USAGE,
-                        "approving a plan needs your certificate to sign it. Set SHARDGATE_CONFIG to your "
-                        "client configuration, and add --cluster if SHARDGATE_CONNECT is set");
+        return cli_fail(
+            c, CLI_USAGE,
+            "approving a plan needs your certificate, which signs the recovery plan. Set SHARDGATE_CONFIG to "
+            "your client configuration, and add --cluster if SHARDGATE_CONNECT is set");
     }
     enum cli_exit status = read_plan(c, &plan);
     if (status != CLI_DONE) {

@@ -103,7 +103,8 @@ static enum cli_exit show_end(const struct restoring *r, json_t *o)
     char time[TIME_TEXT_SIZE];
     (void)time_text(h->taken_ms, time);
     if (strcmp(text_of(o, "state"), "done") != 0) {
-        return cli_fail(r->c, CLI_FAILED, "%s was canceled. Check the shard with 'shardgate status'",
+        return cli_fail(r->c, CLI_FAILED,
+                        "the restore (%s) was canceled. Check the shard with 'shardgate status'",
                         r->operation);
     }
     if (r->c->args.output != OUTPUT_TEXT) {
@@ -129,7 +130,8 @@ static enum cli_exit feed_all(struct restoring *r)
         renew_time(r->c);
         enum cli_exit status = cli_fetch(r->c, &look, &o);
         if (status != CLI_DONE) {
-            return cli_fail(r->c, CLI_UNKNOWN, "%s has not finished. Repeat the command to resume it",
+            return cli_fail(r->c, CLI_UNKNOWN,
+                            "the restore (%s) has not finished. Repeat the command to resume it",
                             r->operation);
         }
         const json_t *nodes = json_object_get(o, "nodes");
@@ -188,7 +190,8 @@ enum cli_exit run_shard_restore(struct cli *c)
     struct keyring *keys = NULL;
     char why[ARCHIVE_WHY_SIZE];
     if (c->args.words_count != 1 || c->args.option[OPTION_CONFIG] != NULL) {
-        return cli_fail(c, CLI_USAGE, "--shard takes exactly one backup file, with no plan and no --config");
+        return cli_fail(c, CLI_USAGE,
+                        "--shard takes exactly one backup file, with no recovery plan and no --config");
     }
     if (c->args.option[OPTION_REASON] == NULL) {
         return cli_fail(c, CLI_USAGE,

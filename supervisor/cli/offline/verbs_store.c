@@ -93,7 +93,8 @@ enum cli_exit run_compact(struct cli *c)
         lanes++;
     }
     if (lanes == 0) {
-        return cli_fail(c, CLI_FAILED, "%s is not a node's data directory (data_dir): it has no lane-0", dir);
+        return cli_fail(c, CLI_FAILED,
+                        "%s is not a node's data directory (data_dir): it has no lane-0 subdirectory", dir);
     }
     json_t *o = json_pack("{s:i,s:I,s:I,s:I}", "v", 1, "lanes", (json_int_t)lanes, "before_bytes",
                           (json_int_t)before, "after_bytes", (json_int_t)after);

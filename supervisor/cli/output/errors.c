@@ -17,9 +17,10 @@ const struct exit_status exit_statuses[CLI_EXITS] = {
     [CLI_USAGE] = {"usage", "invalid command line"},
     [CLI_UNREACHED] = {"unavailable", "no quorum or leader reached; nothing was changed"},
     [CLI_REFUSED] = {"refused", "refused by a safety check, or a role is missing"},
-    [CLI_UNKNOWN] = {"unknown", "outcome unknown; the change may have been made"},
-    [CLI_CORRUPT] = {"corrupt", "corruption found"},
-    [CLI_DEGRADED] = {"degraded", "degraded (with --check)"},
+    [CLI_UNKNOWN] =
+        {"unknown", "outcome unknown; the change may have been made, so check before you repeat the command"},
+    [CLI_CORRUPT] = {"corrupt", "corruption found in stored data or a file"},
+    [CLI_DEGRADED] = {"degraded", "the cluster is degraded, or doctor has warnings (only with --check)"},
 };
 
 static atomic_bool has_printed_error;

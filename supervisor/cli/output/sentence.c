@@ -170,8 +170,8 @@ void say_rebuild(const struct cli *c, const json_t *answer, struct bytes *out)
     put_template(c, answer,
                  has_outcome(answer, "REBUILDING")
                      ? "The replica on {1} is being rebuilt. Follow it with {verify}."
-                     : "The replica on {1} may not have received the request. Check with {verify}, and "
-                       "repeat the command.",
+                     : "The replica on {1} may not have received the request to rebuild. Check with "
+                       "{verify}, and repeat the command.",
                  out);
 }
 

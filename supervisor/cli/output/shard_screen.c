@@ -219,7 +219,7 @@ static void put_notes(struct screen *s)
     {
         if (json_is_null(json_object_get(row, "size_bytes"))) {
             put(s, "The replica on ", row, "node", CELL_TEXT);
-            bytes_printf(&s->out, " has a record that cannot be read, so its size is unknown.\n");
+            bytes_printf(&s->out, " has a record that cannot be read, so the replica's size is unknown.\n");
         } else if (!s->is_offline && json_object_get(row, "lane") == NULL) {
             put(s, "", row, "node", CELL_TEXT);
             bytes_printf(&s->out, " did not report its term, indexes, lane and size.\n");

@@ -91,7 +91,8 @@ bool plan_wait(struct call *c, enum verb_right right)
         .kind = CATALOG_PROPOSAL, .name = p.name, .encoded = catalog_proposal_encoded(&p, a)};
     if (changes[count - 1].encoded.n > SETTINGS_SIZE_MAX_BYTES) {
         call_fail(c, SG_TOOBIG,
-                  "the change is too large for one proposal. Split the file, and apply it in parts");
+                  "the change is too large for one proposal (a change that waits for approval). Split the "
+                  "file, and apply it in parts");
         return false;
     }
     plan->changes = changes;

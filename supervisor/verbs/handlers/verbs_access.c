@@ -186,7 +186,8 @@ void verb_users_add(struct call *c, struct lane_slot *slot)
     u.routing_numbers = parts_of(c, "routing_numbers", &u.routing_numbers_count);
     if (u.name.n == 0 || u.name.n > NAME_SIZE_MAX || u.routing_numbers_count > USER_SHARDS_MAX) {
         call_fail(c, SG_INVALID,
-                  "the name must have 1 to %d characters, and at most %d routing numbers are allowed",
+                  "the name must have 1 to %d characters, and at most %d routing numbers are allowed for a "
+                  "user or service",
                   NAME_SIZE_MAX, USER_SHARDS_MAX);
         return;
     }
@@ -277,7 +278,8 @@ void verb_tokens_create(struct call *c, struct lane_slot *slot)
     }
     size_t at = catalog_find(all->tokens, all->tokens_count, sizeof *all->tokens, t.name);
     if (at < all->tokens_count && memcmp(&all->tokens[at].hash, &t.hash, sizeof t.hash) != 0) {
-        call_fail(c, SG_EXISTS, "another token already has this ID. Create the token again");
+        call_fail(c, SG_EXISTS,
+                  "another token already has this ID. Create the token again, which generates a new ID");
         return;
     }
     const struct cluster_settings wanted = {.tokens = &t, .tokens_count = 1};

@@ -29,7 +29,8 @@ void verb_audit_write(struct call *c, struct lane_slot *slot)
     arena_release(&a);
     if (err != SG_OK || command.level > node_level_max(c->node)) {
         call_fail(c, SG_INVALID,
-                  "the request does not contain valid audit records. Only nodes send this request");
+                  "the request does not contain valid audit records. This is an internal request that only "
+                  "nodes should send");
         return;
     }
     memset(&c->exec.proposal, 0, sizeof c->exec.proposal);

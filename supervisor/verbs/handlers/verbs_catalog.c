@@ -22,8 +22,8 @@ static void proposed(struct proposal *p, enum sg_err err)
 
     if (err == SG_OK && catalog_result_decode(p->result, &c->exec.arena, &r) != SG_OK) {
         call_fail(c, SG_UNKNOWN,
-                  "cannot read the catalog's response. Check whether the change was applied with 'shardgate "
-                  "config export'");
+                  "cannot read the catalog's response to the configuration change. Check whether the change "
+                  "was applied with 'shardgate config export'");
         return;
     }
     if (err != SG_OK) {
@@ -208,10 +208,11 @@ void plan_places_warn(const struct node *n, void (*warn)(void *to, const char *e
         bool is_drop = !o->place(o->impl, e->drop_dir, why, sizeof why);
         bool is_outside = is_drop || !o->place(o->impl, e->staging_dir, why, sizeof why);
         if (is_outside || lies_inside(e->staging_dir, e->drop_dir)) {
-            (void)snprintf(text, sizeof text, "%s of endpoint %s %s%s", is_drop ? "drop_dir" : "staging_dir",
-                           span_cstr(e->name, name, sizeof name), why,
-                           is_outside ? ". allowed_dirs replaces the defaults, so list every directory in use"
-                                      : "");
+            (void)snprintf(
+                text, sizeof text, "%s of endpoint %s %s%s", is_drop ? "drop_dir" : "staging_dir",
+                span_cstr(e->name, name, sizeof name), why,
+                is_outside ? ". The node's allowed_dirs replaces the defaults, so list every directory in use"
+                           : "");
             warn(to, name, text);
             count++;
         }
@@ -348,7 +349,8 @@ static void file_is_read(struct work *w)
     if (f->call->node->catalog_ready) {
         file_plan(f);
     } else {
-        call_retry(f->call, SG_NOTLEADER, "the catalog's leader changed while the file was being read");
+        call_retry(f->call, SG_NOTLEADER,
+                   "the catalog's leader changed while the configuration file was being read");
     }
     mem_free(f);
 }

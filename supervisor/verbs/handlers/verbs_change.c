@@ -53,8 +53,8 @@ static void command_done(struct shard_command *command, enum sg_err err, const s
 
     if (err != SG_OK && command->command.kind == COMMAND_BULK && command->command.bulk.is_step) {
         call_fail(c, SG_UNKNOWN,
-                  "the leader changed after the command started. The next leader will finish it. Check what "
-                  "is left with --dry-run");
+                  "the leader changed after the command started. The next leader will finish it. To see "
+                  "which payments are left, run the same command with --dry-run");
         return;
     }
     if (err != SG_OK) {
@@ -212,8 +212,8 @@ static bool fill_decide(struct call *c, struct lane_slot *s, struct command *out
     struct span as = request_arg(&c->request, "as");
     if (as.n > 0 && !span_is(as, "accepted")) {
         call_fail(c, SG_INVALID,
-                  "as: give 'accepted' to apply the exception to its payment, or omit it to leave the "
-                  "payment unchanged");
+                  "as: give 'accepted' to apply the exception (a return or NOC under review) to its payment, "
+                  "or omit it to leave the payment unchanged");
         return false;
     }
     out->kind = COMMAND_DECIDE;

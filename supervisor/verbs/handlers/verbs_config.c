@@ -27,7 +27,7 @@ static json_t *found_json(const struct past_settings *p)
         bytes_printf(&text, " and %zu more", p->before_count - CHANGES_TOLD);
     }
     if (p->is_cut) {
-        bytes_printf(&text, "too many changes to keep, so earlier versions were dropped");
+        bytes_printf(&text, "too many changes to keep, so earlier versions were dropped from the history");
     }
     json_t *o = view_text(span_bytes(&text));
     bytes_release(&text);
@@ -165,7 +165,8 @@ static bool take_replicas(struct call *c, struct shard_settings *out)
         const uint8_t *comma = memchr(rest.p, ',', rest.n);
         size_t n = comma == NULL ? rest.n : (size_t)(comma - rest.p);
         if (out->replicas_count == REPLICAS_MAX || n == 0) {
-            call_fail(c, SG_INVALID, "give up to %d node names, separated by commas", REPLICAS_MAX);
+            call_fail(c, SG_INVALID, "give up to %d node names for the shard's replicas, separated by commas",
+                      REPLICAS_MAX);
             return false;
         }
         out->replicas[out->replicas_count++] = span_of(rest.p, n);

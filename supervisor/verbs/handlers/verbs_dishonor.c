@@ -87,7 +87,9 @@ static bool make(struct call *c, struct lane_slot *s, uint64_t item, struct tran
     if (err == SG_EXISTS) {
         answer(c, "folded", out, NULL);
     } else if (err != SG_OK) {
-        call_fail(c, err, "%s", why[0] != '\0' ? why : "the leader cannot read the return. Try again");
+        call_fail(c, err, "%s",
+                  why[0] != '\0' ? why
+                                 : "the shard's leader cannot read the return from its replica. Try again");
     }
     return err == SG_OK;
 }
@@ -114,7 +116,9 @@ static void rows_confirmed(struct group_read *read, enum sg_err err)
 void verb_returns_dishonor(struct call *c, struct lane_slot *s)
 {
     if (c->lane->level < LEVEL_DISHONOR) {
-        call_fail(c, SG_REFUSED, "this command needs format version %u. See 'shardgate upgrade status'",
+        call_fail(c, SG_REFUSED,
+                  "this command needs format version %u of Shardgate's data, which the cluster does not use "
+                  "yet. See 'shardgate upgrade status'",
                   LEVEL_DISHONOR);
         return;
     }

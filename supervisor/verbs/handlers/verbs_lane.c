@@ -41,7 +41,8 @@ static void moved_poll(struct task *t)
                   is_ours ? r->why : "the cause is no longer known. Run the command again to see it");
     } else if (c->lane->leaving_stopped || loop_now_ms(c->lane->loop) >= c->deadline_ms) {
         call_fail(c, SG_UNKNOWN,
-                  "%s is still moving the shard. Check its lane with 'shardgate nodes show %s'",
+                  "%s is still moving the shard to another lane (thread and database). Check the result with "
+                  "'shardgate nodes show %s'",
                   c->node->self->name, c->node->self->name);
     } else {
         loop_after(c->lane->loop, &c->task, MOVED_POLL_MS);
@@ -51,12 +52,14 @@ static void moved_poll(struct task *t)
 static void no_lane(struct call *c)
 {
     const struct node *n = c->node;
-    call_fail(c, SG_REFUSED,
-              n->options.own_lanes_count == 0
-                  ? "%s has no dedicated lanes. Set own_lanes: 1 in its node file, and restart it"
-                  : "all dedicated lanes of %s are in use. Free one with 'shardgate shards demote ABA', or "
-                    "raise own_lanes in its node file and restart it",
-              n->self->name);
+    call_fail(
+        c, SG_REFUSED,
+        n->options.own_lanes_count == 0
+            ? "%s has no dedicated lanes (threads reserved for one busy shard each). Set own_lanes: 1 in its "
+              "node file, and restart it"
+            : "all dedicated lanes of %s are in use (each is a thread reserved for one shard). Free one with "
+              "'shardgate shards demote ABA', or raise own_lanes in its node file and restart it",
+        n->self->name);
 }
 
 /* With dry_run only: could it be done here? */
@@ -81,8 +84,8 @@ void verb_own_lane(struct call *c, struct lane_slot *slot)
                   n->self->name);
     } else if (n->model->level.level < LEVEL_JOURNAL) {
         call_fail(c, SG_REFUSED,
-                  "cannot move a shard to another lane until the upgrade is finalized, because older "
-                  "versions would not find it there. See 'shardgate upgrade status'");
+                  "cannot move a shard to another lane (thread and database) until the upgrade is finalized, "
+                  "because older versions would not find it there. See 'shardgate upgrade status'");
     } else if (has_own == wants_own) {
         outcome(c, "ALREADY_THERE");
     } else if (wants_own && relocate_free_lane(n) == 0) {
@@ -91,7 +94,8 @@ void verb_own_lane(struct call *c, struct lane_slot *slot)
         outcome(c, "POSSIBLE");
     } else if (relocate_begin(n, group, wants_own) != SG_OK) {
         call_fail(c, SG_REFUSED,
-                  "%s is moving another shard, or is shutting down. Try again when it has finished",
+                  "%s is moving another shard between its lanes (threads), or is shutting down. Try again "
+                  "when it has finished",
                   n->self->name);
     } else {
         c->task.run = moved_poll;

@@ -20,9 +20,9 @@ static bool check_reachable(struct call *c, struct lane_slot *s, uint64_t file)
     for (size_t i = 0; f.state == FILE_STAGED && i < status.uploads_count; i++) {
         if (status.uploads[i].file == file && status.uploads[i].tries > 0) {
             call_fail(c, SG_CONFLICT,
-                      "cannot take file %llu: a copy is staged at the bank, and cannot be withdrawn (%s). It "
-                      "may still be "
-                      "delivered, so do not deliver it by hand. Call the bank",
+                      "cannot take file %llu: a copy is staged at the bank (written to its server, but not "
+                      "yet delivered), and cannot be withdrawn (%s). It may still be delivered, so do not "
+                      "deliver it by hand. Call the bank",
                       (unsigned long long)file, status.uploads[i].last_error);
             return false;
         }
@@ -56,7 +56,9 @@ bool bulk_fill(struct call *c, struct lane_slot *s, struct command *out)
     out->bulk.submitted_file = request_arg(&c->request, "submitted_file");
     out->bulk.is_restored = call_flag(c, "restored");
     if (out->bulk.originator.n > NAME_SIZE_MAX || out->bulk.submitted_file.n > TRANSFER_ID_SIZE_MAX) {
-        call_fail(c, SG_INVALID, "the originator's name or the submitted file's ID is too long");
+        call_fail(c, SG_INVALID,
+                  "the originator's name or the submitted file's ID is too long. Check --originator and "
+                  "--submitted-file");
         return false;
     }
     return true;

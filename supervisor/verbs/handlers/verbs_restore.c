@@ -11,7 +11,10 @@ static bool take_digest(struct call *c, const char *name, struct digest *out)
 {
     struct span given = request_arg(&c->request, name);
     if (given.n != DIGEST_SIZE) {
-        call_fail(c, SG_INVALID, "%s: must be a digest of %d bytes", name, DIGEST_SIZE);
+        call_fail(c, SG_INVALID,
+                  "%s: must be a digest of %d bytes. Use 'shardgate backup restore', which computes it from "
+                  "the backup file",
+                  name, DIGEST_SIZE);
         return false;
     }
     memcpy(out->b, given.p, DIGEST_SIZE);
@@ -141,7 +144,8 @@ static void survey_end(struct survey *s)
         return;
     }
     if (!c->node->catalog_ready || c->node->model->version != s->version) {
-        call_retry(c, SG_UNAVAILABLE, "the catalog changed while the nodes were being checked");
+        call_retry(c, SG_UNAVAILABLE,
+                   "the cluster's configuration changed while the nodes were being checked for the restore");
     } else if (s->is_unclear) {
         call_retry(c, SG_BUSY, "a running node has not yet reported the state of its replica");
     } else {
@@ -227,9 +231,9 @@ void verb_backup_restore(struct call *c, struct lane_slot *slot)
                   "a restore needs a reason of 1 to %d bytes, which is recorded in the audit trail",
                   REASON_SIZE_MAX);
     } else if (wish.term / RESTORE_TERMS >= RESTORES_MAX || digest_is_none(&wish.backup)) {
-        call_fail(
-            c, SG_INVALID,
-            "the backup's term or digest is invalid. Check the file with 'shardgate backup verify FILE'");
+        call_fail(c, SG_INVALID,
+                  "the backup's header has an invalid Raft term or digest. Check the file with 'shardgate "
+                  "backup verify FILE'");
     } else if (!span_is(request_arg(r, "cluster"), c->node->cluster)) {
         call_fail(c, SG_REFUSED,
                   "the backup belongs to cluster %s, but this cluster is %s. Use a backup of this cluster",

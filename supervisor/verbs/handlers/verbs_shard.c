@@ -198,10 +198,10 @@ static void read_when_flushed(struct task *t)
     if (status.applied_index >= c->exec.number || status.stopped || c->lane->leaving_stopped) {
         read_start(c, s);
     } else if (loop_now_ms(c->lane->loop) >= c->deadline_ms) {
-        call_fail(
-            c, SG_UNAVAILABLE,
-            "the store of node %s is slow, and does not show the latest accepted changes yet. Try again",
-            c->node->self->name);
+        call_fail(c, SG_UNAVAILABLE,
+                  "the store of node %s is slow to write to disk, and does not show the latest accepted "
+                  "changes yet. Try again",
+                  c->node->self->name);
     } else {
         loop_after(c->lane->loop, &c->task, READ_POLL_MS);
     }
@@ -215,7 +215,7 @@ static void read_confirmed(struct group_read *r, enum sg_err err)
     if (err == SG_OK && s != NULL && s->shard != NULL) {
         read_start(c, s);
     } else {
-        call_retry(c, SG_NOTLEADER, "the leader changed during the quorum check");
+        call_retry(c, SG_NOTLEADER, "the leader changed during the quorum check that precedes a read");
     }
 }
 
@@ -251,7 +251,7 @@ static void trail_confirmed(struct group_read *r, enum sg_err err)
     if (err == SG_OK && c->node->audit.group != NULL) {
         read_start(c, NULL);
     } else {
-        call_retry(c, SG_NOTLEADER, "the leader changed during the quorum check");
+        call_retry(c, SG_NOTLEADER, "the leader changed during the quorum check that precedes a read");
     }
 }
 

@@ -136,7 +136,8 @@ void verb_prefer(struct call *c, struct lane_slot *slot)
         to.n > 0 ? catalog_plan(c->node->model, &wanted, &c->exec.arena, &c->exec.plan, why, sizeof why)
                  : SG_INVALID;
     if (to.n == 0) {
-        call_fail(c, err, "give one node, two nodes separated by a comma, or none");
+        call_fail(c, err,
+                  "give one node, two nodes separated by a comma, or none to clear the preferred leaders");
     } else if (err != SG_OK) {
         call_fail(c, err, "%s", why);
     } else {
@@ -204,8 +205,8 @@ static void add_slow(const struct node *n, struct symptoms *list)
     if (atomic_load(&n->board.slow_lanes) != 0) {
         (void)snprintf(
             text, sizeof text,
-            "disk writes or loop turns repeatedly took %llu ms. The node hands off leadership until it has "
-            "been healthy for a minute. Check its disk with 'shardgate nodes show %s'",
+            "disk writes or event loop passes repeatedly took %llu ms. The node hands off leadership until "
+            "it has been healthy for a minute. Check its disk with 'shardgate nodes show %s'",
             (unsigned long long)atomic_load(&n->board.took_ms), n->self->name);
         add_row(list, "slow", n->self->name, text);
     }

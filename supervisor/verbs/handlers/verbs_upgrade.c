@@ -52,7 +52,8 @@ static void proposed(struct proposal *p, enum sg_err err)
 
     if (err == SG_OK && catalog_result_decode(p->result, &c->exec.arena, &r) != SG_OK) {
         call_fail(c, SG_UNKNOWN,
-                  "cannot read the catalog's response. Check the result with 'shardgate upgrade status'");
+                  "cannot read the catalog's response, so the upgrade may or may not be finalized. Check the "
+                  "result with 'shardgate upgrade status'");
     } else if (err != SG_OK) {
         call_retry(c, err == SG_STOPPED ? SG_UNKNOWN : err, sg_err_text(err));
     } else if (r.err == SG_CONFLICT) {

@@ -218,7 +218,7 @@ static void fill_files(struct shard_summary *out, struct rows *rows, const struc
         err = fill_overdue(out, rows, &a, zone, now_ms);
     }
     if (err != SG_OK) {
-        (void)snprintf(out->why, sizeof out->why, "cannot read the shard's files");
+        (void)snprintf(out->why, sizeof out->why, "cannot read the shard's files from this node's replica");
     }
     arena_release(&a);
 }
@@ -438,7 +438,8 @@ static void fill_rows(struct shard_summary *out, struct rows *rows, const struct
         fill_held(out, rows, &counters, zone, now_ms);
         fill_quarantined(out, &counters.quarantined);
     } else if (out->why[0] == '\0' && out->applied_index > 1) {
-        (void)snprintf(out->why, sizeof out->why, "cannot read the shard's counters");
+        (void)snprintf(out->why, sizeof out->why,
+                       "cannot read the shard's counters from this node's replica");
     }
 }
 

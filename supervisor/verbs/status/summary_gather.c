@@ -54,7 +54,8 @@ static void part_read(struct work *w)
     for (size_t i = 0; i < p->shards_count; i++) {
         struct shard_summary *one = &p->shards[i];
         if (!can_read) {
-            (void)snprintf(one->why, sizeof one->why, "cannot read the shard's store");
+            (void)snprintf(one->why, sizeof one->why,
+                           "cannot read the shard's store (its database on this node)");
         } else if (one->is_open && (!only_led || one->leader == l->self->id)) { /* Its leader tells. */
             summary_fill_stored(one, &rows, p->gather->call, p->now_ms);
         }

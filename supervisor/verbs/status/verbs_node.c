@@ -277,11 +277,11 @@ static void attention_pace(const struct node *n, struct symptoms *list)
             struct meter_figures recent = meter_recent(pace_meter(&n->lanes[i], of), now);
             char text[320];
             if (pace_is_slow(of, &recent)) {
-                (void)snprintf(text, sizeof text,
-                               "a %s on lane %zu used %llu ms of CPU in the last two minutes, which delayed "
-                               "every shard on that lane. See 'shardgate nodes show %s'",
-                               pace_name(of), i, (unsigned long long)(recent.cpu_max_us / 1000),
-                               n->self->name);
+                (void)snprintf(
+                    text, sizeof text,
+                    "a %s on lane %zu (a thread that runs shards) used %llu ms of CPU in the last two "
+                    "minutes, which delayed every shard on that lane. See 'shardgate nodes show %s'",
+                    pace_name(of), i, (unsigned long long)(recent.cpu_max_us / 1000), n->self->name);
                 attention(list, "pace", n->self->name, text);
             }
         }
@@ -480,13 +480,14 @@ static void attention_unconfigured(const struct node *n, struct symptoms *list)
             (void)snprintf(
                 text, sizeof text,
                 "the shard is not configured, so its payments are held. Add it to the configuration without "
-                "hold: ('shardgate config export' shows its current settings). Then run 'shardgate transfers "
-                "list %s --state held' and 'shardgate transfers release %s ID'",
+                "the 'hold' key ('shardgate config export' shows its current settings). Then run 'shardgate "
+                "transfers list %s --state held' and 'shardgate transfers release %s ID'",
                 aba, aba);
         } else {
             (void)snprintf(text, sizeof text,
-                           "the shard is not configured, and sends files with the template's settings. Add "
-                           "%s to the configuration ('shardgate config export' shows its current settings)",
+                           "the shard is not configured, and sends files with the settings of the template "
+                           "for unknown routing numbers. Add %s to the configuration ('shardgate config "
+                           "export' shows its current settings)",
                            aba);
         }
         attention_cause(list, "unconfigured", aba, text, "unconfigured", "");

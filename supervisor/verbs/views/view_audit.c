@@ -204,7 +204,9 @@ static enum sg_err check_link(struct walk *w, struct arena *a, const struct audi
         if (r->head >= w->state.first) {
             err = r->head < l->number ? audit_link(w->view->rows, r->head, a, &head) : SG_CORRUPT;
             if (err == SG_OK && !span_eq(span_of(head.chain.b, DIGEST_SIZE), r->head_chain)) {
-                add_fault(w, r->head, "does not match its later signature");
+                add_fault(
+                    w, r->head,
+                    "does not match its later signature, so the record was changed after it was signed");
             }
         }
         w->bytes += r->certificate.n + r->signature.n;
@@ -229,7 +231,9 @@ json_t *view_audit_check(struct view *v, uint64_t after)
     }
     bool more = w.at + 1 < w.state.next;
     if (!more && memcmp(&w.chain, &w.state.head, sizeof w.chain) != 0) {
-        add_fault(&w, w.at, "is not the last record that was written");
+        add_fault(
+            &w, w.at,
+            "is not the last record that was written, so the end of the audit trail was changed or removed");
     }
     return json_pack("{s:i,s:o,s:o,s:o,s:o,s:o,s:o,s:b}", "v", 1, "first", view_number(w.state.first), "last",
                      view_number(w.state.next - 1), "checked", view_number(w.at - from), "faults", w.list,

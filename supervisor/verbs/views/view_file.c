@@ -31,7 +31,8 @@ static bool add_deadline(struct view *v, json_t *o, const struct file_row *f)
     enum sg_err err = state_window(v->rows, &f->seal.window, &w);
 
     if (err != SG_OK) {
-        return view_fail(v, err, "cannot read the window of file %llu", (unsigned long long)f->seal.file);
+        return view_fail(v, err, "cannot read the cutoff window of file %llu from this node's replica",
+                         (unsigned long long)f->seal.file);
     }
     view_add(o, "upload_by", view_time(w.upload_by_ms));
     by_ms = has_ended ? 0 : w.upload_by_ms;
@@ -175,7 +176,7 @@ json_t *view_files(struct view *v, uint64_t before)
     enum sg_err err = state_files_page(v->rows, &page, &a, &rows, &count);
 
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the files");
+        (void)view_fail(v, err, "cannot read the files from this node's replica");
         arena_release(&a);
         return NULL;
     }
@@ -212,7 +213,7 @@ static bool fail_missing(struct view *v, struct span file, uint64_t number, cons
     return err == SG_NOTFOUND
                ? view_fail(v, err, "shard %s has no file %s. List its files with 'shardgate files list %s'",
                            aba, text, aba)
-               : view_fail(v, err, "cannot read file %s", text);
+               : view_fail(v, err, "cannot read file %s from this node's replica", text);
 }
 
 bool view_file_find(struct view *v, struct span file, struct arena *a, struct file_row *out)
@@ -231,7 +232,7 @@ bool view_file_find(struct view *v, struct span file, struct arena *a, struct fi
     if (err == SG_NOTFOUND) {
         return fail_missing(v, file, is_number ? number : 0, text);
     }
-    return err == SG_OK || view_fail(v, err, "cannot read file %s", text);
+    return err == SG_OK || view_fail(v, err, "cannot read file %s from this node's replica", text);
 }
 
 uint64_t view_file_number(struct view *v, struct span file)
@@ -286,7 +287,7 @@ bool view_file_bytes(struct view *v, struct span file, bool is_sent, uint64_t fr
     struct arena a = ARENA_INIT;
     struct file_row row = {.state = FILE_SEALED};
     struct encrypted_row encrypted;
-    char why[256] = "cannot read the stored copy";
+    char why[256] = "cannot read the stored copy of the file";
     bool is_found = view_file_find(v, file, &a, &row);
     bool is_encrypted = is_found && is_sent && has_encrypted(v, &row, &encrypted);
     enum sg_err err = SG_OK;
@@ -338,7 +339,9 @@ json_t *view_file_verify(struct view *v, struct span file)
     rebuilt = err == SG_OK;
     err = state_settings_of_file(v->rows, &row.seal, row.level == 0 ? LEVEL_MIN : row.level, &a, &settings);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the settings of file %llu", (unsigned long long)row.seal.file);
+        (void)view_fail(v, err,
+                        "cannot read the settings that file %llu was built with from this node's replica",
+                        (unsigned long long)row.seal.file);
         goto out;
     }
     checks = json_array();
@@ -419,7 +422,7 @@ json_t *view_windows(struct view *v, uint64_t before)
     enum sg_err err = state_windows_page(v->rows, &page, &a, &rows, &count);
 
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the windows");
+        (void)view_fail(v, err, "cannot read the cutoff windows from this node's replica");
         arena_release(&a);
         return NULL;
     }
@@ -432,7 +435,7 @@ json_t *view_windows(struct view *v, uint64_t before)
     arena_release(&streams.arena);
     arena_release(&a);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the settings of the windows");
+        (void)view_fail(v, err, "cannot read the shard's cutoff schedule from this node's replica");
         json_decref(list);
         return NULL;
     }

@@ -172,7 +172,7 @@ json_t *view_find(struct view *v, const struct view_args *args)
         (void)view_fail(v, err,
                         err == SG_NOKEY
                             ? "cannot search by name: names are encrypted, and the key is not available here"
-                            : "cannot read the payments");
+                            : "cannot read the payments from this node's replica");
         return NULL;
     }
     return view_page("transfers", list, page.more ? page.next : 0, page.more);

@@ -26,7 +26,7 @@ static void check_log(const struct view *v, json_t *list)
     struct log_bounds bounds = {.first = 1};
     uint64_t count = 0;
     uint64_t term = 0;
-    char why[64] = "the log bounds";
+    char why[64] = "the first and last index of the Raft log";
     enum sg_err err = log_bounds(r->kv, r->txn, r->group, &bounds);
     for (uint64_t i = bounds.first; err == SG_OK && i <= bounds.last; i++) {
         struct log_entry e;
@@ -49,7 +49,8 @@ static void check_rows(const struct view *v, json_t *list)
     err = err == SG_NOTFOUND ? SG_OK : err; /* Nothing was applied yet. */
     bool is_other = err == SG_OK && applied.has_set && applied.set != set;
     checked(v, list, "rows, up to entry", applied.index, is_other ? SG_CONFLICT : err,
-            is_other ? "there are missing or extra rows" : "a row");
+            is_other ? "there are missing or extra rows in the replica's database"
+                     : "a row of the replica's database");
 }
 
 static void check_files(struct view *v, json_t *list)

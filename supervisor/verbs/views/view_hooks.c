@@ -183,7 +183,7 @@ json_t *view_webhooks(struct view *v)
         }
     }
     if (err != SG_OK && err != SG_NOTFOUND) {
-        (void)view_fail(v, err, "cannot read the webhooks");
+        (void)view_fail(v, err, "cannot read the webhooks' delivery status from this node's replica");
         arena_release(&a);
         json_decref(list);
         return NULL;

@@ -43,7 +43,7 @@ json_t *view_inbound_list(struct view *v, uint64_t before)
     arena_release(&a);
     if (err != SG_OK) {
         json_decref(list);
-        (void)view_fail(v, err, "cannot read the inbound files");
+        (void)view_fail(v, err, "cannot read the inbound files from this node's replica");
         return NULL;
     }
     return view_page("inbound", list, page.next, page.more);
@@ -65,7 +65,9 @@ static bool find(struct view *v, struct span number, struct arena *a, struct inb
     enum sg_err err = state_inbound(v->rows, n, a, out);
     return err == SG_OK ||
            view_fail(v, err,
-                     err == SG_NOTFOUND ? "there is no inbound file %s" : "cannot read inbound file %s",
+                     err == SG_NOTFOUND
+                         ? "there is no inbound file %s. Find its number with 'shardgate inbound list ABA'"
+                         : "cannot read inbound file %s from this node's replica",
                      span_cstr(number, text, sizeof text));
 }
 
@@ -99,7 +101,7 @@ bool view_inbound_bytes(struct view *v, struct span number, uint64_t from, struc
             err == SG_NOKEY ? "the contents are encrypted, and the key is not available here"
             : err == SG_NOTFOUND
                 ? "the contents were deleted after the retention period, or to make space for newer files"
-                : "cannot read the contents");
+                : "cannot read the contents from this node's replica");
     }
     out->n = out->n < FILE_PART_BYTES ? out->n : FILE_PART_BYTES;
     return found;

@@ -46,7 +46,7 @@ json_t *view_limits(struct view *v)
     arena_release(&a);
     if (err != SG_OK && err != SG_NOTFOUND) {
         json_decref(list);
-        (void)view_fail(v, err, "cannot read the limits");
+        (void)view_fail(v, err, "cannot read the originators' exposure limits from this node's replica");
         return NULL;
     }
     return json_pack("{s:i,s:o}", "v", 1, "limits", list);

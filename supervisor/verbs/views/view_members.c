@@ -64,7 +64,8 @@ json_t *view_members(struct view *v, struct span name, uint64_t after)
         }
         o = err == SG_OK ? view_page("members", json_incref(list), i, i < f.seal.totals.entries) : NULL;
         if (err != SG_OK) {
-            (void)view_fail(v, err, "cannot read the payments of file %" PRIu64 "", f.seal.file);
+            (void)view_fail(v, err, "cannot read the payments of file %" PRIu64 " from this node's replica",
+                            f.seal.file);
         }
     }
     json_decref(list);

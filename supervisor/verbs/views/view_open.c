@@ -29,7 +29,8 @@ json_t *view_open_items(struct view *v)
     arena_release(&a);
     if (err != SG_OK) {
         json_decref(list);
-        (void)view_fail(v, err, "cannot read the open items");
+        (void)view_fail(
+            v, err, "cannot read the open items (payments that need an operator) from this node's replica");
         return NULL;
     }
     return json_pack("{s:i,s:o}", "v", 1, "open_items", list);

@@ -58,7 +58,8 @@ static bool add_stored_replicas(struct view *v, json_t *list)
     enum sg_err err = applied_row_get(v->rows, &applied);
 
     if (err != SG_OK || (applied.conf.n > 0 && !group_roster(applied.conf, &g))) {
-        return view_fail(v, err != SG_OK ? err : SG_CORRUPT, "cannot read the shard's list of replicas");
+        return view_fail(v, err != SG_OK ? err : SG_CORRUPT,
+                         "cannot read the shard's list of replicas on this node");
     }
     for (size_t i = 0; i < g.replicas_count; i++) {
         char buffer[24];

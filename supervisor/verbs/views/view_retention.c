@@ -33,7 +33,8 @@ json_t *view_retention(struct view *v, struct span before)
                       s.exported == EXPORT_NONE ? "none" : "first", "from", numbers(&from), "to",
                       numbers(&to));
     } else {
-        (void)view_fail(v, err, "cannot read the records that are past their retention period");
+        (void)view_fail(
+            v, err, "cannot read the records that are past their retention period from this node's replica");
     }
     arena_release(&a);
     return o;

@@ -85,7 +85,7 @@ json_t *view_items(struct view *v, enum item_list which, uint64_t before)
     enum sg_err err = state_items_page(v->rows, &page, which, &a, &rows, &count);
     if (err != SG_OK) {
         arena_release(&a);
-        (void)view_fail(v, err, "cannot read the returns and NOCs");
+        (void)view_fail(v, err, "cannot read the returns and NOCs from this node's replica");
         return NULL;
     }
     json_t *list = json_array();
@@ -134,7 +134,7 @@ json_t *view_rates(struct view *v)
     err = err == SG_OK || err == SG_NOTFOUND ? state_rates(v->rows, today, &a, &rates, &count) : err;
     if (err != SG_OK) {
         arena_release(&a);
-        (void)view_fail(v, err, "cannot read the return rates");
+        (void)view_fail(v, err, "cannot read the return rates from this node's replica");
         return NULL;
     }
     json_t *list = json_array();
@@ -253,7 +253,7 @@ json_t *view_item(struct view *v, struct span number)
         (void)view_fail(v, err,
                         err == SG_NOTFOUND ? "there is no item %s. Find its number with 'shardgate returns "
                                              "list' or 'shardgate exceptions list'"
-                                           : "cannot read item %s",
+                                           : "cannot read item %s (a return or NOC) from this node's replica",
                         text);
     }
     arena_release(&a);

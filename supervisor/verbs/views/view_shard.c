@@ -16,7 +16,7 @@ json_t *view_hash(struct view *v)
     enum sg_err err = applied_row_get(v->rows, &applied);
 
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the applied state of shard %s",
+        (void)view_fail(v, err, "cannot read the applied state of shard %s (its position in the Raft log)",
                         aba_text(v->routing_number, aba));
         return NULL;
     }
@@ -42,7 +42,7 @@ json_t *view_events(struct view *v, uint64_t after)
     }
     err = err == SG_OK ? state_event_refs(v->rows, rows, count, &a, &refs) : err;
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the events");
+        (void)view_fail(v, err, "cannot read the events from this node's replica");
         arena_release(&a);
         return NULL;
     }
@@ -398,7 +398,9 @@ static bool add_counters(struct view *v, json_t *o)
     if (err == SG_NOTFOUND) {
         memset(&c, 0, sizeof c);
     } else if (err != SG_OK) {
-        return view_fail(v, err, "cannot read the shard's counters");
+        return view_fail(
+            v, err,
+            "cannot read the shard's counters (its payment and file totals) from this node's replica");
     }
     view_add(o, "pending",
              json_pack("{s:I,s:I,s:I}", "entries", (json_int_t)c.pending_count, "debit_cents",
@@ -432,7 +434,7 @@ static bool add_retention(struct view *v, json_t *o, const struct settings *s)
     view_add(o, "kept_since", view_time(oldest.sealed_ms));
     view_add(o, "removed_files", view_number(c.removed_file));
     arena_release(&a);
-    return err == SG_OK || view_fail(v, err, "cannot read the shard's oldest file");
+    return err == SG_OK || view_fail(v, err, "cannot read the shard's oldest file from this node's replica");
 }
 
 /* What the log says of its endpoint: nothing, as long as every probe found it full. */
@@ -444,7 +446,8 @@ static bool add_class(struct view *v, json_t *o)
 
     if (err != SG_OK) {
         arena_release(&a);
-        return view_fail(v, err, "cannot read the endpoint's class");
+        return view_fail(
+            v, err, "cannot read the endpoint's class (its delivery guarantees) from this node's replica");
     }
     view_add(o, "endpoint_class",
              json_string(bank_class_name(row.promise == BANK_CLASS_UNKNOWN ? BANK_CLASS_FULL : row.promise)));
@@ -493,7 +496,10 @@ static bool add_streams(struct view *v, json_t *o, const struct settings *s, con
     } else {
         json_decref(list);
     }
-    return err == SG_OK || view_fail(v, err, "cannot read the shard's streams");
+    return err == SG_OK ||
+           view_fail(
+               v, err,
+               "cannot read the shard's streams (its separate series of files) from this node's replica");
 }
 
 /* What should be at the bank by now and is not. Offline nobody knows what time it is. */
@@ -520,7 +526,8 @@ static bool add_overdue(struct view *v, json_t *o)
     }
     arena_release(&a);
     view_add(o, "overdue", list);
-    return err == SG_OK || view_fail(v, err, "cannot read the shard's open files");
+    return err == SG_OK ||
+           view_fail(v, err, "cannot read the shard's overdue files from this node's replica");
 }
 
 /* What people keep from the bank for a while. */
@@ -559,7 +566,8 @@ static bool add_holds(struct view *v, json_t *o)
     }
     arena_release(&a);
     view_add(o, "holds", list);
-    return err == SG_OK || view_fail(v, err, "cannot read the shard's holds");
+    return err == SG_OK ||
+           view_fail(v, err, "cannot read from this node's replica which of the shard's uploads are on hold");
 }
 
 json_t *view_shard(struct view *v, const struct shard_status *live)
@@ -574,7 +582,9 @@ json_t *view_shard(struct view *v, const struct shard_status *live)
     view_add(o, "v", json_integer(1));
     view_add(o, "routing_number", json_string(aba_text(v->routing_number, aba)));
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the applied state of shard %s on this node", aba);
+        (void)view_fail(
+            v, err, "cannot read the applied state of shard %s on this node (its position in the Raft log)",
+            aba);
         goto err_after_object;
     }
     if (live != NULL) {

@@ -64,7 +64,9 @@ static bool add_dates(struct view *v, const struct file_row *f, json_t *o, json_
     bytes_release(&list);
     arena_release(&one);
     arena_release(&a);
-    return err == SG_OK || view_fail(v, err, "cannot read the entries of file %" PRIu64 "", f->seal.file);
+    return err == SG_OK ||
+           view_fail(v, err, "cannot read the entries of file %" PRIu64 " from this node's replica",
+                     f->seal.file);
 }
 
 /* Takes what is in words, and empties it. */

@@ -225,7 +225,7 @@ json_t *view_trace(struct view *v, struct span id)
     }
     arena_release(&a);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the payment's history");
+        (void)view_fail(v, err, "cannot read the payment's history from this node's replica");
         json_decref(o);
         return NULL;
     }

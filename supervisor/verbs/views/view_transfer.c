@@ -233,7 +233,7 @@ json_t *view_one_payment(struct view *v, const struct transfer_row *row, const s
     json_t *o = NULL;
     enum sg_err err = view_payment(v, &(struct payment_viewer){.arena = a}, row, t, PAYMENT_NONE, &o);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the payment's status");
+        (void)view_fail(v, err, "cannot read the payment's status from this node's replica");
     }
     return o;
 }
@@ -250,8 +250,9 @@ static bool fail_missing(struct view *v, struct span id, const char *text)
 
     (void)aba_text(v->routing_number, aba);
     if (err != SG_OK) {
-        return err == SG_NOTFOUND ? view_fail(v, err, "shard %s has no payment with ID %s", aba, text)
-                                  : view_fail(v, err, "cannot read payment %s", text);
+        return err == SG_NOTFOUND
+                   ? view_fail(v, err, "shard %s has no payment with ID %s", aba, text)
+                   : view_fail(v, err, "cannot read payment %s from this node's replica", text);
     }
     if (was.ahead_ms != 0) {
         return view_fail(
@@ -296,11 +297,13 @@ static bool check_originals(struct view *v, const struct transfer *t)
     arena_release(&a);
     if (err == SG_NOTFOUND) {
         return view_fail(v, SG_REFUSED,
-                         "This payment inherits from one that is not recorded as submitted by " SPAN_FMT
-                         ". Reading it needs the role read.",
+                         "This payment takes its details from an earlier one that is not recorded as "
+                         "submitted by " SPAN_FMT ". Reading it needs the role read.",
                          SPAN_ARG(v->submitter));
     }
-    return err == SG_OK || view_fail(v, err, "cannot read the original payment");
+    return err == SG_OK ||
+           view_fail(v, err,
+                     "cannot read the original payment that this one refers to from this node's replica");
 }
 
 bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct transfer_row *row,
@@ -326,7 +329,8 @@ bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct 
     if (err == SG_NOTFOUND) {
         return fail_missing(v, id, span_cstr(id, text, sizeof text));
     }
-    return err == SG_OK || view_fail(v, err, "cannot read payment %s", span_cstr(id, text, sizeof text));
+    return err == SG_OK || view_fail(v, err, "cannot read payment %s from this node's replica",
+                                     span_cstr(id, text, sizeof text));
 }
 
 /* Set *out to a payment's 15-digit trace number, or leave it if there is none. Return false with v->err. */
@@ -336,7 +340,8 @@ static bool find_trace_number(struct view *v, const struct transfer_row *row, st
     enum sg_err err = row->file == 0 ? SG_NOTFOUND : state_file(v->rows, row->file, a, &f);
     err = err == SG_OK ? state_trace_number(v->rows, &f.seal, row->trace, out) : err;
     /* SG_NOTFOUND: its file is still being sealed, or retention has removed it. */
-    return err == SG_OK || err == SG_NOTFOUND || view_fail(v, err, "cannot read the payment's file");
+    return err == SG_OK || err == SG_NOTFOUND ||
+           view_fail(v, err, "cannot read the payment's file from this node's replica");
 }
 
 json_t *view_transfer(struct view *v, struct span id)
@@ -415,7 +420,7 @@ json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state_tex
         }
     }
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the payments");
+        (void)view_fail(v, err, "cannot read the payments from this node's replica");
         goto err_after_list;
     }
     arena_release(&a);

@@ -35,7 +35,8 @@ bool view_next_cutoff(struct view *v, const struct view_args *a, json_t *shard)
                                                              {c.pending_debit.n - c.held.debit.n},
                                                              {c.pending_credit.n - c.held.credit.n}})));
     arena_release(&arena);
-    return err == SG_OK || err == SG_NOTFOUND || view_fail(v, err, "cannot read the shard's next cutoff");
+    return err == SG_OK || err == SG_NOTFOUND ||
+           view_fail(v, err, "cannot read the shard's next cutoff from this node's replica");
 }
 
 enum sg_err view_next_window(struct rows *rows, const struct settings *s, const struct zone *zone,
@@ -122,7 +123,7 @@ static enum sg_err say_recorded(const struct view *v, const struct file_row *f, 
         uint64_t after = c.next_event > ALERT_EVENTS_SEARCHED ? c.next_event - ALERT_EVENTS_SEARCHED : 0;
         err = state_events(v->rows, after, ALERT_EVENTS_SEARCHED, a, &events, &count);
     }
-    bytes_printf(out, "not uploaded, and only the running leader knows its progress");
+    bytes_printf(out, "not uploaded, and only the running leader knows the upload's progress");
     for (size_t i = count; err == SG_OK && i > 0; i--) {
         const struct event_row *e = &events[i - 1];
         if (span_is(e->kind, event_kind(EVENT_FILE_UPLOADED)) && e->index < f->seal_index) {
@@ -237,5 +238,6 @@ bool view_waiting(struct view *v, const struct view_args *a, json_t *shard)
     view_add(shard, "waiting", list);
     view_add(shard, "waiting_count", view_number(total));
     arena_release(&arena);
-    return err == SG_OK || view_fail(v, err, "cannot read the shard's waiting files");
+    return err == SG_OK ||
+           view_fail(v, err, "cannot read the shard's waiting files from this node's replica");
 }
