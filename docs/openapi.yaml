@@ -101,7 +101,7 @@ paths:
       - name: routing_number
         in: query
         required: false
-        description: Routing number, for a file whose header names none.
+        description: Routing number of the shard, for a file whose header does not give one.
         schema: {type: string, pattern: '^[0-9]{9}$'}
       - name: lenient
         in: query
@@ -118,7 +118,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612271237Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
+            example: "101 123000000 1230000002612271307Z094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS        \
               \                 1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021      \
               \ GOLDIE LOCKS            0123000000000017\n"
       responses:
@@ -135,7 +135,7 @@ paths:
               example:
                 v: 1
                 routing_number: '123000000'
-                id: ach-123000000-2612271237Z
+                id: ach-123000000-2612271307Z
                 outcome: accepted
                 entries: 1
                 debit_cents: 0
@@ -192,7 +192,7 @@ paths:
       - name: reveal
         in: query
         required: false
-        description: Show full account numbers (needs the role reveal).
+        description: Show full account numbers (needs the role 'reveal').
         schema: {type: boolean}
       - name: stale
         in: query
@@ -214,7 +214,7 @@ paths:
                   status: returned
                   seq: 1
                   index: 8
-                  accepted_at: '2026-12-27T12:37:30.588Z'
+                  accepted_at: '2026-12-27T13:07:32.951Z'
                   originator: acme
                   sec: PPD
                   entry_description: SALARY
@@ -255,7 +255,7 @@ paths:
       - name: reveal
         in: query
         required: false
-        description: Show full account numbers (needs the role reveal).
+        description: Show full account numbers (needs the role 'reveal').
         schema: {type: boolean}
       - name: stale
         in: query
@@ -276,7 +276,7 @@ paths:
                 returnable_until: '2026-12-30'
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T12:37:30.588Z'
+                accepted_at: '2026-12-27T13:07:32.951Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -319,7 +319,7 @@ paths:
       - name: force
         in: query
         required: false
-        description: For a submitted NACHA file, also cancel its payments that have not arrived yet.
+        description: 'For a submitted NACHA file that has not arrived yet: reject it when it arrives (needs --shard).'
         schema: {type: boolean}
       responses:
         '200':
@@ -349,7 +349,7 @@ paths:
       - name: reveal
         in: query
         required: false
-        description: Show full account numbers (needs the role reveal).
+        description: Show full account numbers (needs the role 'reveal').
         schema: {type: boolean}
       - name: stale
         in: query
@@ -369,7 +369,7 @@ paths:
                 status: returned
                 seq: 1
                 index: 8
-                accepted_at: '2026-12-27T12:37:30.588Z'
+                accepted_at: '2026-12-27T13:07:32.951Z'
                 originator: acme
                 sec: PPD
                 entry_description: SALARY
@@ -394,9 +394,9 @@ paths:
                 batch: 1
                 trace_number: '123000000000001'
                 attempts: 1
-                uploaded_at: '2026-12-27T12:37:31.058Z'
+                uploaded_at: '2026-12-27T13:07:33.317Z'
                 steps:
-                - {what: accepted, time: '2026-12-27T12:37:30.588Z', index: 8, text: committed by a quorum and applied}
+                - {what: accepted, time: '2026-12-27T13:07:32.951Z', index: 8, text: committed by a quorum and applied}
         default: {$ref: '#/components/responses/Problem'}
   /v1/find/{aba}:
     get:
@@ -413,7 +413,7 @@ paths:
       - name: name
         in: query
         required: false
-        description: Part of the receiver's name, in any case.
+        description: Part of the receiver's name, ignoring upper and lower case.
         schema: {type: string}
       - name: amount
         in: query
@@ -433,7 +433,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Continue after this cursor, the value of next in the previous page.
+        description: 'Continue after this cursor: the value of the field ''next'' in the previous page.'
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -443,7 +443,7 @@ paths:
       - name: reveal
         in: query
         required: false
-        description: Show full account numbers (needs the role reveal).
+        description: Show full account numbers (needs the role 'reveal').
         schema: {type: boolean}
       - name: stale
         in: query
@@ -459,7 +459,7 @@ paths:
               example:
                 v: 1
                 transfers:
-                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 47, accepted_at: '2026-12-27T12:37:30.983Z',
+                - {id: T0000020, routing_number: '123000000', state: cancelled, status: cancelled, seq: 14, index: 47, accepted_at: '2026-12-27T13:07:33.260Z',
                   originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '******',
                   amount: 120, name: Goldie Locks, individual_id: T0000020, cancelled_index: 48}
                 next: 0
@@ -469,7 +469,7 @@ paths:
     post:
       operationId: postTransfersAbaIdHold
       tags: [payments]
-      summary: Hold pending payments for review
+      summary: Put pending payments on hold for review
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -491,9 +491,9 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                reason: {type: string, description: Why it is held; shown with the payment.}
-                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long to hold it (default: 4h); never, or 0 over HTTP, holds
-                    it until it is released.'}
+                reason: {type: string, description: Why the payment is put on hold; shown with the payment.}
+                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long the hold lasts (default: 4h). With ''never'' (0 over
+                    HTTP), it lasts until the payment is released.'}
             example: {reason: asked for by treasury, ttl_ms: 3600000}
       responses:
         '200':
@@ -501,13 +501,13 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 25, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 26, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/transfers/{aba}/{id}/release:
     post:
       operationId: postTransfersAbaIdRelease
       tags: [payments]
-      summary: Release held payments into the next window
+      summary: Release payments from hold, so that they go out at the next cutoff
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -528,7 +528,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                reason: {type: string, description: Why it may be paid; recorded in the shard's events.}
+                reason: {type: string, description: Why the payment may be sent; recorded in the shard's events.}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -547,7 +547,7 @@ paths:
     post:
       operationId: postHeldAbaRelease
       tags: [cluster]
-      summary: Release all held payments that pass the filters, including duplicates, but none that wait for screening
+      summary: Release all payments on hold that match the filters, including suspected duplicates, except those that wait for screening
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -566,8 +566,9 @@ paths:
               properties:
                 restored: {type: boolean, description: Only payments that were put on hold by a restore from a backup.}
                 originator: {type: string, description: Only payments of this originator.}
-                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that submit gave it.'}
-                reason: {type: string, description: Why they may be paid.}
+                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that ''transfers submit'' printed
+                    for it.'}
+                reason: {type: string, description: Why the payments may be sent.}
                 dry_run: {type: boolean, description: 'Count the payments and dollars, and change nothing.'}
             example: {reason: asked for by treasury}
       responses:
@@ -616,7 +617,7 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                reason: {type: string, description: 'How it was paid, and who says so.'}
+                reason: {type: string, description: 'How the payment was made, and who confirmed it.'}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -642,7 +643,7 @@ paths:
     post:
       operationId: postHeldAbaMarkPaid
       tags: [cluster]
-      summary: Record all held payments that pass the filters as paid outside this cluster
+      summary: Record all payments on hold that match the filters as paid outside this cluster
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -661,8 +662,9 @@ paths:
               properties:
                 restored: {type: boolean, description: Only payments that were put on hold by a restore from a backup.}
                 originator: {type: string, description: Only payments of this originator.}
-                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that submit gave it.'}
-                reason: {type: string, description: 'How they were paid, and who says so.'}
+                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that ''transfers submit'' printed
+                    for it.'}
+                reason: {type: string, description: 'How the payments were made, and who confirmed it.'}
                 dry_run: {type: boolean, description: 'Count the payments and dollars, and change nothing.'}
             example: {reason: asked for by treasury}
       responses:
@@ -711,7 +713,7 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                reason: {type: string, description: Why it must not be paid; shown with the payment.}
+                reason: {type: string, description: Why the payment must not be sent; shown with the payment.}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -725,7 +727,7 @@ paths:
     get:
       operationId: getOpenItemsAba
       tags: [cluster]
-      summary: List the payments that need an operator, with their dollars and the next command
+      summary: List the payments that need an operator, with their amounts and the command to run
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -747,14 +749,14 @@ paths:
               example:
                 v: 1
                 open_items:
-                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T12:37:31.198Z', text: 1
+                - {entries: 1, debit_cents: 12345, credit_cents: 0, id: exceptions, kind: exceptions, since: '2026-12-27T13:07:33.475Z', text: 1
                     exception ($123.45) in returns or NOCs that need review, why: '', command: shardgate exceptions list 123000000}
         default: {$ref: '#/components/responses/Problem'}
   /v1/open-items/{aba}/{id}/acknowledge:
     post:
       operationId: postOpenItemsAbaIdAcknowledge
       tags: [cluster]
-      summary: Close an open item that needs no further action
+      summary: Close an item of 'open-items list' that needs no further action
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -776,7 +778,7 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                reason: {type: string, description: Why it needs no further action.}
+                reason: {type: string, description: Why the item needs no further action.}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -787,7 +789,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 144
+                index: 141
                 file: 0
                 window: ''
                 text: ''
@@ -874,7 +876,7 @@ paths:
     get:
       operationId: getWindowsAba
       tags: [files]
-      summary: List closed windows, newest first
+      summary: List closed cutoff windows, newest first
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -885,7 +887,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Continue after this cursor, the value of next in the previous page.
+        description: 'Continue after this cursor: the value of the field ''next'' in the previous page.'
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -906,8 +908,8 @@ paths:
               example:
                 v: 1
                 windows:
-                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T12:37:35.859Z', manual: true, late: false,
-                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 205, upload_by: null}
+                - {day: '2026-12-27', name: M5, state: sealed, scheduled: null, closed_at: '2026-12-27T13:07:38.291Z', manual: true, late: false,
+                  hold: false, files: 1, entries: 1, debit_cents: 0, credit_cents: 122, index: 203, upload_by: null}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -915,7 +917,7 @@ paths:
     post:
       operationId: postWindowsAbaClose
       tags: [files]
-      summary: Cut off now, and put the pending payments into files
+      summary: Run a cutoff now, which puts the pending payments into files
       description: Needs the role `operate`.
       parameters:
       - name: aba
@@ -931,8 +933,9 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                window: {type: string, description: 'Close this one of today''s windows early (default: add a manual window).'}
-                reason: {type: string, description: Why it is closed by hand; recorded in the shard's events.}
+                window: {type: string, description: 'Name of one of today''s scheduled windows to close early (default: close an extra, unscheduled
+                    window).'}
+                reason: {type: string, description: Why the window is closed by hand; recorded in the shard's events.}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -940,7 +943,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 52, file: 0, window: M1, text: ''}
+              example: {v: 1, outcome: done, index: 51, file: 0, window: M1, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/hold:
     post:
@@ -963,9 +966,9 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                window: {type: string, description: 'Hold the next window of this name (default: the next to close).'}
-                reason: {type: string, description: Why its uploads are paused; shown in status.}
-                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long to pause them (default: 4h; at most 31d).'}
+                window: {type: string, description: 'Pause the uploads of the next window with this name (default: the next window to close).'}
+                reason: {type: string, description: Why the window's uploads are paused; shown in status.}
+                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long to pause the uploads (default: 4h; at most 31d).'}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -973,13 +976,13 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 219, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 217, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/windows/{aba}/release:
     post:
       operationId: postWindowsAbaRelease
       tags: [files]
-      summary: Upload the files of held or missed windows
+      summary: Upload the files of windows that are on hold or were missed
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -996,7 +999,7 @@ paths:
               additionalProperties: false
               properties:
                 window: {type: string, description: 'Release only this window (default: every held window).'}
-                reason: {type: string, description: Why they may be uploaded; recorded in the shard's events.}
+                reason: {type: string, description: Why the files may be uploaded; recorded in the shard's events.}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -1004,7 +1007,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 225, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 224, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1015,7 +1018,7 @@ paths:
     get:
       operationId: getFilesAba
       tags: [files]
-      summary: List files, newest first
+      summary: List the ACH files built for the bank, newest first
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -1026,7 +1029,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Continue after this cursor, the value of next in the previous page.
+        description: 'Continue after this cursor: the value of the field ''next'' in the previous page.'
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -1070,12 +1073,12 @@ paths:
       - name: members
         in: query
         required: false
-        description: List its payments, in file order.
+        description: List the file's payments, in file order.
         schema: {type: boolean}
       - name: from
         in: query
         required: false
-        description: With --members, start after this cursor.
+        description: With --members, start after this cursor, which the previous page gives.
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -1085,7 +1088,7 @@ paths:
       - name: reveal
         in: query
         required: false
-        description: Show full account numbers (needs the role reveal).
+        description: Show full account numbers (needs the role 'reveal').
         schema: {type: boolean}
       - name: stale
         in: query
@@ -1102,12 +1105,12 @@ paths:
                 id: 3
                 name: ACH-123000000-20261227-M3-C.ach
                 window: 2026-12-27 M3
-                state: hold
+                state: claimed
                 entries: 1
                 batches: 1
                 debit_cents: 0
                 credit_cents: 121
-                sha256: 2d2dce9458c6ce505b2a7cb960dfa64c535c2d2b05ee72bb990d681357fd400f
+                sha256: 707195be0d803dbfafd07c2253cec410e14efada28424c663d3812adeb39aec9
                 attempts: 2
                 built_by: n1
                 uploaded_at: null
@@ -1118,7 +1121,7 @@ paths:
                 v: 1
                 modifier: C
                 creation_date: '2026-12-27'
-                creation_time: '12:37'
+                creation_time: '13:07'
                 size_bytes: 950
                 encrypted_bytes: null
                 encrypted_sha256: null
@@ -1128,10 +1131,10 @@ paths:
                 offsets: 0
                 trace_start: 17
                 settings_version: 7
-                sealed_at: '2026-12-27T12:37:32.984Z'
-                sealed_index: 129
+                sealed_at: '2026-12-27T13:07:35.315Z'
+                sealed_index: 126
                 events_from: 71
-                attempt: 148
+                attempt: 145
                 claimed_by: n1
                 term: 2
                 cancel_wanted: false
@@ -1140,7 +1143,7 @@ paths:
                 verified: false
                 pushing_since: null
                 sent_again: asked for by treasury
-                reason: another file named ACH-123000000-20261227-M3-C.ach is already at the bank, so this one was not moved
+                reason: asked for by treasury
                 evidence: null
                 evidence_text: null
                 totals_file: null
@@ -1157,16 +1160,11 @@ paths:
                 requeued: {entries: 0, debit_cents: 0, credit_cents: 0}
                 requeued_from: []
                 requeued_into: []
-                ask_the_bank: Have you received a file named ACH-123000000-20261227-M3-C.ach of 950 bytes, with 1 entry in 1 batch, debit $0.00,
-                  credit $1.21, after Dec 27, 2026 12:37 PM UTC? Is it complete, and will you process it?
-                if_it_has_it: shardgate files resolve 3 --shard 123000000 --as uploaded --reason "WHO SAID IT, WHEN"
-                if_not_send_again: shardgate files resend 3 --shard 123000000 --reason "WHO SAID IT, WHEN"
-                if_not_give_up: shardgate files resolve 3 --shard 123000000 --as abandoned --reason "WHO SAID IT, WHEN"
                 batch_totals:
                 - {number: 1, service_class: 220, sec: PPD, company: ACME ANVILS, company_id: '1234567890', description: SALARY, effective: '2026-12-28',
                   entries: 1, debit_cents: 0, credit_cents: 121}
                 waits: null
-                sent_bytes: null
+                sent_bytes: 0
         default: {$ref: '#/components/responses/Problem'}
     delete:
       operationId: deleteFilesAbaFile
@@ -1203,7 +1201,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 223
+                index: 221
                 file: 5
                 window: ''
                 text: ''
@@ -1218,7 +1216,7 @@ paths:
     get:
       operationId: getFilesAbaFileBytes
       tags: [files]
-      summary: Download a file, verified against its sealed checksum
+      summary: Download an ACH file, verified against the checksum recorded when it was built
       description: Needs the role `reveal`.
       parameters:
       - name: aba
@@ -1234,12 +1232,12 @@ paths:
       - name: sent
         in: query
         required: false
-        description: 'Get it as uploaded: encrypted, if the endpoint uses gpg.'
+        description: Get the file exactly as it was uploaded, which is encrypted if the endpoint uses gpg.
         schema: {type: boolean}
       - name: from
         in: query
         required: false
-        description: Offset of the first byte; a large file comes in parts.
+        description: Byte offset to start at; a large file is returned in parts.
         schema: {type: integer, format: int64, minimum: 0}
       - name: stale
         in: query
@@ -1252,7 +1250,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612271237C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
+              example: "101 123000000 1230000002612271307C094101FABLE BANK             ACME ANVILS                    \n5220ACME ANVILS      \
                 \                   1234567890PPDSALARY          261228   1123000000000001\n6220910000197000021          0000000121T0000021  \
                 \     GOLDIE LOCKS            0123000000000017\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -1260,7 +1258,7 @@ paths:
     get:
       operationId: getFilesAbaFileVerify
       tags: [files]
-      summary: Rebuild a file, and check it against what was sealed
+      summary: Rebuild a file, and check it against the size and checksum recorded when it was built
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -1293,10 +1291,10 @@ paths:
                 batches: 2
                 debit_cents: 103
                 credit_cents: 652
-                sha256: 6e801177c9a189d3f4f4de5a7c853a6a1489f1203db52004805253bfe7f940d0
+                sha256: 37258212cb509ddced111409fc24d7646fbdcb699ebd375af36b50aff0964f78
                 attempts: 1
                 built_by: n1
-                uploaded_at: '2026-12-27T12:37:31.058Z'
+                uploaded_at: '2026-12-27T13:07:33.317Z'
                 upload_by: null
                 overdue: false
                 confirmation: null
@@ -1311,7 +1309,7 @@ paths:
     get:
       operationId: getFilesAbaFileTotals
       tags: [files]
-      summary: Show a file's control totals in digits and words, for the bank
+      summary: Show a file's control totals in digits and in words, to read to the bank
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -1357,7 +1355,7 @@ paths:
     post:
       operationId: postFilesAbaFileHold
       tags: [files]
-      summary: Pause the upload of one sealed file
+      summary: Pause the upload of one file that is already built
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -1379,8 +1377,8 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                reason: {type: string, description: Why its upload is paused; shown in status.}
-                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long to pause it (default: 4h; at most 31d).'}
+                reason: {type: string, description: Why the file's upload is paused; shown in status.}
+                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long to pause the upload (default: 4h; at most 31d).'}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -1388,7 +1386,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 216, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 215, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/files/{aba}/{file}/release:
     post:
@@ -1415,7 +1413,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                reason: {type: string, description: Why it may be uploaded; recorded in the shard's events.}
+                reason: {type: string, description: Why the file may be uploaded; recorded in the shard's events.}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -1423,7 +1421,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 221, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 219, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1456,8 +1454,8 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                undo: {type: boolean, description: 'Give back a file that was not delivered, so that it is uploaded.'}
-                reason: {type: string, description: Why it is taken or given back; recorded in the shard's events.}
+                undo: {type: boolean, description: 'Undo ''files take'' for a file that you did not deliver, so that Shardgate uploads it.'}
+                reason: {type: string, description: 'Why the file is delivered by hand, or why that is undone; recorded in the shard''s events.'}
                 dry_run: {type: boolean, description: 'Show the payments and dollars, and change nothing.'}
             example: {reason: asked for by treasury}
       responses:
@@ -1469,7 +1467,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 210
+                index: 208
                 file: 5
                 window: ''
                 text: ''
@@ -1484,7 +1482,7 @@ paths:
     post:
       operationId: postFilesAbaFileResolve
       tags: [files]
-      summary: Record a delivery by hand, or settle an upload with an unknown outcome
+      summary: Record whether the bank has a file, after a delivery by hand or an upload with an unknown outcome
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -1509,8 +1507,8 @@ paths:
                 as:
                   type: string
                   enum: [uploaded, abandoned]
-                  description: uploaded if the bank has the file; abandoned if not, which cancels its payments.
-                reason: {type: string, description: 'Who at the bank said so, and when.'}
+                  description: Give 'uploaded' if the bank has the file, or 'abandoned' if it does not, which cancels the file's payments.
+                reason: {type: string, description: 'Who at the bank said whether it has the file, and when.'}
                 dry_run: {type: boolean, description: 'Show the payments and dollars, and change nothing.'}
             example: {reason: asked for by treasury, as: uploaded}
       responses:
@@ -1522,7 +1520,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 154
+                index: 152
                 file: 3
                 window: ''
                 text: ''
@@ -1559,7 +1557,7 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                reason: {type: string, description: 'Who at the bank confirmed it, or the confirmation number.'}
+                reason: {type: string, description: 'Who at the bank confirmed the file, or the confirmation number.'}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -1570,7 +1568,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 199
+                index: 197
                 file: 4
                 window: ''
                 text: ''
@@ -1610,10 +1608,11 @@ paths:
                 as:
                   type: string
                   enum: [accepted, rejected]
-                  description: What the bank said.
+                  description: Whether the bank accepted or rejected the file.
                 entries: {type: string, description: 'Only these payments, by ID or trace number.'}
-                amount: {type: string, description: The file's debits plus credits in dollars; needed for a late rejection.}
-                reason: {type: string, description: 'Who at the bank said it, and when.'}
+                amount: {type: string, description: The file's debits plus credits in dollars; required to record a rejection more than two banking
+                    days after settlement.}
+                reason: {type: string, description: 'Who at the bank gave the answer, and when.'}
             example: {as: rejected, reason: asked for by treasury}
       responses:
         '200':
@@ -1621,7 +1620,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 140, file: 3, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 137, file: 3, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -1666,7 +1665,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 146
+                index: 143
                 file: 3
                 window: ''
                 text: ''
@@ -1715,7 +1714,7 @@ paths:
               example:
                 v: 1
                 outcome: done
-                index: 158
+                index: 156
                 file: 3
                 window: ''
                 text: ''
@@ -1751,10 +1750,12 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                from: {type: integer, format: int64, minimum: 0, description: 'Continue here, the value of next in an answer with more.'}
+                from: {type: integer, format: int64, minimum: 0, description: 'Continue from this position: the field ''next'' of a previous response
+                    in which ''more'' is true.'}
                 originator: {type: string, description: Only payments of this originator.}
-                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that submit gave it.'}
-                reason: {type: string, description: Why they are reversed; kept in each reversal's metadata.}
+                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that ''transfers submit'' printed
+                    for it.'}
+                reason: {type: string, description: Why the payments are reversed; kept in each reversal's metadata.}
                 dry_run: {type: boolean, description: 'Show the payments and dollars, and change nothing.'}
       responses:
         '200':
@@ -1794,7 +1795,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Continue after this cursor, the value of next in the previous page.
+        description: 'Continue after this cursor: the value of the field ''next'' in the previous page.'
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -1816,7 +1817,7 @@ paths:
                 v: 1
                 returns:
                 - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: Untimely Return, side: debit, amount: 12345, settled: '2026-12-28',
-                  time: '2026-12-27T12:37:31.198Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
+                  time: '2026-12-27T13:07:33.475Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
                   fault: unknown_trace, why: no payment of this routing number has that trace number, advice: 'if your bank''s return was correct,
                     contest the dishonor within two banking days with ''shardgate returns contest''. Otherwise, book it manually'}
                 next: 0
@@ -1826,7 +1827,7 @@ paths:
     get:
       operationId: getReturnsAbaId
       tags: [payments]
-      summary: Show one return, notification of change or exception
+      summary: Show one return, notification of change (NOC), or either one that needs review
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -1842,7 +1843,7 @@ paths:
       - name: reveal
         in: query
         required: false
-        description: Show full account numbers (needs the role reveal).
+        description: Show full account numbers (needs the role 'reveal').
         schema: {type: boolean}
       - name: stale
         in: query
@@ -1856,7 +1857,7 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Item'}
               example: {item: 1, kind: return, state: matched, transfer: T0000001, code: R03, reason: No Account/Unable to Locate Account, side: credit,
-                amount: 101, settled: '2026-12-27', time: '2026-12-27T12:37:31.153Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
+                amount: 101, settled: '2026-12-27', time: '2026-12-27T13:07:33.400Z', inbound: 1, line: 3, trace_number: 091000017700001, original_trace_number: '123000000000001',
                 v: 1, inbound_name: RET1.ach, records: read, account: '******', name: GOLDIE LOCKS, individual_id: T0000001, rdfi: 091000019,
                 account_type: checking, information: ''}
         default: {$ref: '#/components/responses/Problem'}
@@ -1897,7 +1898,7 @@ paths:
     post:
       operationId: postReturnsAbaIdDishonor
       tags: [payments]
-      summary: Dishonor a return, in the next file
+      summary: Dishonor a return; the dishonored return goes out in the next file
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -1934,7 +1935,7 @@ paths:
     post:
       operationId: postReturnsAbaIdContest
       tags: [payments]
-      summary: Contest another bank's dishonor of a return, in the next file
+      summary: Contest another bank's dishonor of a return; this goes out in the next file
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -1957,7 +1958,7 @@ paths:
               required: [as]
               properties:
                 as: {type: string, description: 'Contest reason code, R71 to R77.'}
-                date: {type: string, description: Days the original entry settled and was returned.}
+                date: {type: string, description: 'Dates on which the original entry settled and was returned, separated by a comma.'}
             example: {as: R73, date: '2026-12-18,2026-12-19'}
       responses:
         '200':
@@ -1982,7 +1983,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Continue after this cursor, the value of next in the previous page.
+        description: 'Continue after this cursor: the value of the field ''next'' in the previous page.'
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -2004,7 +2005,7 @@ paths:
                 v: 1
                 changes:
                 - {item: 3, kind: change, state: matched, transfer: T0000006, code: C01, reason: Incorrect DFI Account Number, side: credit, amount: 0,
-                  settled: '2026-12-27', time: '2026-12-27T12:37:31.153Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
+                  settled: '2026-12-27', time: '2026-12-27T13:07:33.400Z', inbound: 1, line: 11, trace_number: 091000017700003, original_trace_number: '123000000000003'}
                 next: 0
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -2023,7 +2024,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Continue after this cursor, the value of next in the previous page.
+        description: 'Continue after this cursor: the value of the field ''next'' in the previous page.'
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -2045,7 +2046,7 @@ paths:
                 v: 1
                 exceptions:
                 - {item: 5, kind: dishonored, state: open, transfer: null, code: R68, reason: Untimely Return, side: debit, amount: 12345, settled: '2026-12-28',
-                  time: '2026-12-27T12:37:31.198Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
+                  time: '2026-12-27T13:07:33.475Z', inbound: 2, line: 3, trace_number: '121042880000042', original_trace_number: '121042880000007',
                   fault: unknown_trace, why: no payment of this routing number has that trace number, advice: 'if your bank''s return was correct,
                     contest the dishonor within two banking days with ''shardgate returns contest''. Otherwise, book it manually'}
                 next: 0
@@ -2055,7 +2056,7 @@ paths:
     post:
       operationId: postExceptionsAbaIdResolve
       tags: [payments]
-      summary: Close an exception after review
+      summary: Close an exception (a return or NOC that needed review)
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -2077,7 +2078,7 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                as: {type: string, description: 'Give accepted to apply the exception to its payment (default: leave the payment unchanged).'}
+                as: {type: string, description: 'Give ''accepted'' to apply the return or NOC to its payment (default: leave the payment unchanged).'}
                 reason: {type: string, description: What the review found; recorded in the shard's events.}
             example: {reason: asked for by treasury}
       responses:
@@ -2086,7 +2087,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 100, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 97, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2097,7 +2098,7 @@ paths:
     post:
       operationId: postReturnsAbaIdAllow
       tags: [payments]
-      summary: Unblock a receiver's account that was blocked after a return (setting refuse_after)
+      summary: Unblock a receiver's account that the refuse_after setting blocked after a return
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -2127,7 +2128,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 96, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 93, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2149,7 +2150,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Continue after this cursor, the value of next in the previous page.
+        description: 'Continue after this cursor: the value of the field ''next'' in the previous page.'
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -2170,8 +2171,8 @@ paths:
               example:
                 v: 1
                 inbound:
-                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 6e801177c9a189d3f4f4de5a7c853a6a1489f1203db52004805253bfe7f940d0,
-                  changed_at: null, begun_at: '2026-12-27T12:37:31.304Z', ended_at: '2026-12-27T12:37:31.323Z', removed_at: null, lines: 20, items: 8,
+                - {id: 4, name: SENT.ach, state: done, kind: reconciliation, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 37258212cb509ddced111409fc24d7646fbdcb699ebd375af36b50aff0964f78,
+                  changed_at: null, begun_at: '2026-12-27T13:07:33.531Z', ended_at: '2026-12-27T13:07:33.546Z', removed_at: null, lines: 20, items: 8,
                   odd: 0, same_as: null, by: user/admin, reason: ''}
                 next: 1
                 more: false
@@ -2197,7 +2198,7 @@ paths:
         content:
           application/octet-stream:
             schema: {type: string, format: binary}
-            example: "101 123000000 1230000002612271237A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
+            example: "101 123000000 1230000002612271307A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS        \
               \                 1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001      \
               \ GOLDIE LOCKS            1091000017700001\n"
       responses:
@@ -2206,8 +2207,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 40b8fed4ee173af543fa5b8f60f8f51c2c64138c29be664ddbac37c22b111d62,
-                changed_at: null, begun_at: '2026-12-27T12:37:31.139Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
+              example: {id: 1, name: RET1.ach, state: fetching, kind: auto, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 8f341cbd1a358d11bebcf9d03a207771877cfb61ecb46b9fa4e0f0e643edd63e,
+                changed_at: null, begun_at: '2026-12-27T13:07:33.387Z', ended_at: null, removed_at: null, lines: 0, items: 0, odd: 0, same_as: null,
                 by: user/admin, reason: '', v: 1}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
@@ -2219,7 +2220,7 @@ paths:
     get:
       operationId: getInboundAbaFile
       tags: [files]
-      summary: Show one inbound file and its progress
+      summary: Show one file received from the bank, and how far it has been processed
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -2243,8 +2244,8 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/InboundFile'}
-              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 40b8fed4ee173af543fa5b8f60f8f51c2c64138c29be664ddbac37c22b111d62,
-                changed_at: null, begun_at: '2026-12-27T12:37:31.139Z', ended_at: '2026-12-27T12:37:31.153Z', removed_at: null, lines: 20, items: 3,
+              example: {id: 1, name: RET1.ach, state: done, kind: returns, dir: '', size_bytes: 1900, stored_bytes: 1900, sha256: 8f341cbd1a358d11bebcf9d03a207771877cfb61ecb46b9fa4e0f0e643edd63e,
+                changed_at: null, begun_at: '2026-12-27T13:07:33.387Z', ended_at: '2026-12-27T13:07:33.400Z', removed_at: null, lines: 20, items: 3,
                 odd: 1, same_as: null, by: user/admin, reason: '', v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/inbound/{aba}/{file}/bytes:
@@ -2267,7 +2268,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Offset of the first byte; a large file comes in parts.
+        description: Byte offset to start at; a large file is returned in parts.
         schema: {type: integer, format: int64, minimum: 0}
       - name: stale
         in: query
@@ -2280,7 +2281,7 @@ paths:
           content:
             application/octet-stream:
               schema: {type: string, format: binary}
-              example: "101 123000000 1230000002612271237A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
+              example: "101 123000000 1230000002612271307A094101FABLE BANK             ACME ANVILS                    \n5200ACME ANVILS      \
                 \                   1234567890PPDSALARY          2612283611091000010000001\n6211230000007000001          0000000101T0000001  \
                 \     GOLDIE LOCKS            1091000017700001\n"
         default: {$ref: '#/components/responses/Problem'}
@@ -2316,7 +2317,7 @@ paths:
     post:
       operationId: postInboundAbaFileRetry
       tags: [files]
-      summary: Retry an inbound file that failed
+      summary: Process a file from the bank again, after its processing failed
       description: Needs the role `operate`.
       parameters:
       - name: aba
@@ -2343,7 +2344,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 110, file: 5, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 107, file: 5, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/status:
     get:
@@ -2363,16 +2364,16 @@ paths:
                 answered_by: n1
                 health: degraded
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:24729', client: 'tcp://127.0.0.1:23538', version: 0.3.0,
-                  started: '2026-12-27T12:37:27.768Z', age_ms: 0, identity: 100e9652f14bca718d84310a047aa922, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 80e40f9e98e1, catalog_version: 7,
-                  catalog: b3ade66473d1, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:24071', client: 'tcp://127.0.0.1:26585', version: 0.3.0,
+                  started: '2026-12-27T13:07:30.576Z', age_ms: 0, identity: 33160b5cb2e2c184660c6546a66bb424, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: dcef0da0a025, catalog_version: 7,
+                  catalog: 975ada1cdaab, differs: ''}
                 shards: {total: 2, without_leader: 0}
                 uploads: {files: 0, sent_bytes: 0, size_bytes: 0}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 attention:
-                - {kind: pace, subject: n1, text: 'a loop turn on lane 0 used 31 ms of CPU in the last two minutes, which delayed every shard
-                    on that lane. See ''shardgate nodes show n1''', count: 1}
+                - {kind: pace, subject: n1, text: 'a loop turn on lane 0 (a thread that runs shards) used 28 ms of CPU in the last two minutes,
+                    which delayed every shard on that lane. See ''shardgate nodes show n1''', count: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/doctor:
     get:
@@ -2408,7 +2409,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Start after this cursor.
+        description: Start after the event with this cursor (its position in the shard's events).
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -2431,7 +2432,7 @@ paths:
                 events:
                 - cursor: 1
                   index: 3
-                  time: '2026-12-27T12:37:29.902Z'
+                  time: '2026-12-27T13:07:32.384Z'
                   kind: level.changed
                   subject: '123000000'
                   text: upgraded to format version 3
@@ -2455,7 +2456,7 @@ paths:
       - name: kind
         in: query
         required: false
-        description: Only events of this kind, such as file.hold, or of this family, such as file.
+        description: Only events of this kind, such as file.hold, or of all kinds with this prefix, such as file.
         schema: {type: string}
       - name: Last-Event-ID
         in: header
@@ -2472,7 +2473,7 @@ paths:
 
                 event: transfer.returned
 
-                data: {"cursor":38,"index":70,"time":"2026-12-27T12:37:31.153Z","kind":"transfer.returned","subject":"T0000001","text":"the credit
+                data: {"cursor":38,"index":68,"time":"2026-12-27T13:07:33.400Z","kind":"transfer.returned","subject":"T0000001","text":"the credit
                 of $1.01 was returned with R03 (No Account/Unable to Locate Account), settled on 2026-12-27; item 1","fields":{"code":"R03","reason":"No
                 Account/Unable to Locate Account","side":"credit","amount":101,"settled":"2026-12-27","item":1,"inbound":1},"status":"returned","transfer_id":"T0000001","trace_number":"123000000000001","routing_number":"123000000"}
 
@@ -2577,7 +2578,7 @@ paths:
 
                 # TYPE shardgate_build_info gauge
 
-                shardgate_build_info{version="0.3.0",build="80e40f9e98e1",level="3"} 1
+                shardgate_build_info{version="0.3.0",build="dcef0da0a025",level="3"} 1
 
                 '
         default: {$ref: '#/components/responses/Problem'}
@@ -2618,7 +2619,7 @@ paths:
                 v: 1
                 answered_by: n1
                 shards:
-                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 232, applied_index: 232, pending_entries: 3, pending_debit_cents: 0,
+                - {routing_number: '123000000', leader: n1, term: 2, commit_index: 230, applied_index: 230, pending_entries: 3, pending_debit_cents: 0,
                   pending_credit_cents: 12641, held_entries: 2, state: ok, why: '', next_close: null}
                 elsewhere: ['123000013']
                 next: 123000000
@@ -2652,14 +2653,14 @@ paths:
                 routing_number: '123000000'
                 leader: n1
                 term: 2
-                commit_index: 219
+                commit_index: 218
                 replicas:
-                - {node: n1, role: leader, match_index: 219, lag: 0, state: ok, term: 2, last_index: 219, commit_index: 219, applied_index: 219,
+                - {node: n1, role: leader, match_index: 218, lag: 0, state: ok, term: 2, last_index: 218, commit_index: 218, applied_index: 218,
                   lane: 0}
                 next_window: null
                 uploads:
-                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T13:37:35.911Z', sent_bytes: 1900, size_bytes: 1900}
-                applied_index: 219
+                - {file: 1, step: verify, failures: 0, last_error: '', next_try: '2026-12-27T14:07:38.345Z', sent_bytes: 1900, size_bytes: 1900}
+                applied_index: 218
                 pending: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 held: {entries: 2, debit_cents: 0, credit_cents: 12518}
                 totals:
@@ -2668,7 +2669,7 @@ paths:
                   cancelled: {entries: 5, debit_cents: 0, credit_cents: 591}
                 overdue: []
                 holds:
-                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T12:37:35.821Z', until: '2026-12-27T16:37:35.821Z'}
+                - {what: shard, window: null, by: user/admin, reason: asked for by treasury, since: '2026-12-27T13:07:38.254Z', until: '2026-12-27T17:07:38.254Z'}
                 endpoint_class: full
                 endpoint_class_since: null
                 endpoint_class_why: ''
@@ -2676,7 +2677,7 @@ paths:
                 settings_version: 7
                 level: 3
                 retention_days: 2557
-                kept_since: '2026-12-27T12:37:31.034Z'
+                kept_since: '2026-12-27T13:07:33.301Z'
                 removed_files: 0
                 node: n1
                 zone: UTC
@@ -2686,7 +2687,7 @@ paths:
                     paused its upload. See the holds}
                 waiting_count: 1
                 leader_changes:
-                - {term: 2, time: '2026-12-27T12:37:29.901Z', leader: n1, from: null, cause: startup, text: election after the shard or its nodes
+                - {term: 2, time: '2026-12-27T13:07:32.383Z', leader: n1, from: null, cause: startup, text: election after the shard or its nodes
                     started}
         default: {$ref: '#/components/responses/Problem'}
     post:
@@ -2710,9 +2711,9 @@ paths:
               required: [like]
               properties:
                 like: {type: string, pattern: '^[0-9]{9}$', description: Shard whose settings to copy.}
-                endpoint: {type: string, description: Endpoint to upload its files to.}
-                name: {type: string, description: Name of its bank.}
-                replicas: {type: string, description: 'Nodes for its replicas, separated by commas.'}
+                endpoint: {type: string, description: Endpoint to upload the new shard's files to.}
+                name: {type: string, description: Name of the new shard's bank.}
+                replicas: {type: string, description: 'Nodes for the new shard''s replicas, separated by commas.'}
                 dry_run: {type: boolean, description: 'Show what would change, and change nothing.'}
             example: {like: '123000013', endpoint: bank-123000000}
       responses:
@@ -2759,7 +2760,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                reason: {type: string, description: Why it is retired; recorded in the audit trail.}
+                reason: {type: string, description: Why the shard is retired; recorded in the audit trail.}
                 dry_run: {type: boolean, description: 'Show what would change, and change nothing.'}
             example: {reason: asked for by treasury}
       responses:
@@ -2791,7 +2792,7 @@ paths:
     post:
       operationId: postShardsAbaHold
       tags: [cluster]
-      summary: Pause a shard's uploads; its windows still close
+      summary: Pause a shard's uploads; files are still built at each cutoff
       description: Needs the role `release`.
       parameters:
       - name: aba
@@ -2809,8 +2810,8 @@ paths:
               required: [reason]
               properties:
                 reason: {type: string, description: Why uploads are paused; shown in status.}
-                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long to pause them (default: 4h; at most 31d).'}
-                stream: {type: string, description: Pause only this stream.}
+                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long to pause the uploads (default: 4h; at most 31d).'}
+                stream: {type: string, description: Pause only this stream (a separate series of files for the same bank).}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -2818,7 +2819,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 201, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 199, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/shards/{aba}/release:
     post:
@@ -2841,7 +2842,7 @@ paths:
               additionalProperties: false
               properties:
                 reason: {type: string, description: Why uploads may resume; recorded in the shard's events.}
-                stream: {type: string, description: Resume only this stream.}
+                stream: {type: string, description: Resume only this stream (a separate series of files for the same bank).}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -2849,7 +2850,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 228, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 226, file: 0, window: '', text: ''}
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -2877,8 +2878,8 @@ paths:
               additionalProperties: false
               required: [to, reason]
               properties:
-                to: {type: string, description: Node that should lead it.}
-                reason: {type: string, description: Why it is pinned; shown in status.}
+                to: {type: string, description: Node that should lead the shard.}
+                reason: {type: string, description: Why the leader is pinned; shown in status.}
                 ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long the pin lasts (default: 4h; at most 31d).'}
             example: {reason: asked for by treasury, to: n1}
       responses:
@@ -2904,7 +2905,7 @@ paths:
     post:
       operationId: postShardsAbaUnpin
       tags: [cluster]
-      summary: Remove a shard's pin
+      summary: Undo 'shards pin', so that the shard's leader can move again
       description: Needs the role `operate`.
       parameters:
       - name: aba
@@ -2960,7 +2961,7 @@ paths:
               additionalProperties: false
               required: [to]
               properties:
-                to: {type: string, description: 'Preferred nodes, separated by commas, or none.'}
+                to: {type: string, description: 'Preferred nodes, separated by commas, or ''none'' to clear the preference.'}
             example: {to: n1}
       responses:
         '200':
@@ -3025,7 +3026,8 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                to: {type: string, description: 'New leader (default: the most up-to-date replica); a preferred node takes it back after 10s.'}
+                to: {type: string, description: 'Node to become the leader (default: the most up-to-date replica). If the shard prefers another
+                    node, that node takes leadership back after 10s.'}
                 force: {type: boolean, description: Transfer even near a cutoff or during an upload.}
             example: {to: n1, force: true}
       responses:
@@ -3110,8 +3112,9 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                force: {type: boolean, description: Override the placement safety checks.}
-                reason: {type: string, description: Why it is added; shown in 'op list'.}
+                force: {type: boolean, description: 'Proceed even if the shard would tolerate fewer node failures, or have two replicas in one
+                    zone.'}
+                reason: {type: string, description: Why the replica is added; shown in 'op list'.}
                 dry_run: {type: boolean, description: 'Show what would change, and change nothing.'}
             example: {reason: asked for by treasury, force: true}
       responses:
@@ -3153,12 +3156,12 @@ paths:
       - name: force
         in: query
         required: false
-        description: Override the placement safety checks.
+        description: Proceed even if the shard would tolerate fewer node failures, or have two replicas in one zone.
         schema: {type: boolean}
       - name: reason
         in: query
         required: false
-        description: Why it is removed; shown in 'op list'.
+        description: Why the replica is removed; shown in 'op list'.
         schema: {type: string}
       - name: dry_run
         in: query
@@ -3189,7 +3192,7 @@ paths:
     post:
       operationId: postShardsAbaReplicasNodeMove
       tags: [cluster]
-      summary: Move a replica to another node while traffic runs
+      summary: Move a replica to another node while the shard keeps accepting payments
       description: Needs the role `operate`.
       parameters:
       - name: aba
@@ -3211,9 +3214,10 @@ paths:
               additionalProperties: false
               required: [to]
               properties:
-                to: {type: string, description: Node to move it to.}
-                force: {type: boolean, description: Override the placement safety checks.}
-                reason: {type: string, description: Why it is moved; shown in 'op list'.}
+                to: {type: string, description: Node to move the replica to.}
+                force: {type: boolean, description: 'Proceed even if the shard would tolerate fewer node failures, or have two replicas in one
+                    zone.'}
+                reason: {type: string, description: Why the replica is moved; shown in 'op list'.}
                 dry_run: {type: boolean, description: 'Show what would change, and change nothing.'}
             example: {reason: asked for by treasury, to: n4, dry_run: true}
       responses:
@@ -3262,7 +3266,7 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                reason: {type: string, description: Why its data is not trusted; recorded in the shard's events.}
+                reason: {type: string, description: Why the replica's data is not trusted; recorded in the shard's events.}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -3270,7 +3274,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/ReplicaRebuild'}
-              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 22}
+              example: {v: 1, routing_number: '123000000', node: n2, outcome: REBUILDING, took_ms: 30}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations:
     get:
@@ -3287,7 +3291,7 @@ paths:
               example:
                 v: 1
                 operations:
-                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T12:37:47.959Z',
+                - {operation: op-38, kind: nodes add, routing_number: null, from: null, to: n9, state: running, since: '2026-12-27T13:07:49.661Z',
                   ended: null, groups: 2, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: 0 of 2 Raft groups are
                     ready to add the node, by: user/admin, reason: asked for by treasury}
         default: {$ref: '#/components/responses/Problem'}
@@ -3309,9 +3313,9 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Operation'}
-              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T12:37:44.184Z',
-                ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: waiting for a report from
-                  the shard's leader, by: user/admin, reason: asked for by treasury, v: 1}
+              example: {operation: op-32, kind: replica add, routing_number: '123000000', from: null, to: n4, state: running, since: '2026-12-27T13:07:46.502Z',
+                ended: null, groups: 1, groups_done: 0, entries_left: 0, bytes_left: 0, time_left_ms: null, progress: adding n4 to the Raft group,
+                by: user/admin, reason: asked for by treasury, v: 1}
         default: {$ref: '#/components/responses/Problem'}
   /v1/operations/{operation}/cancel:
     post:
@@ -3368,7 +3372,7 @@ paths:
               additionalProperties: false
               properties:
                 reason: {type: string, description: Why leader moves are paused; shown in status.}
-                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long to pause them (default: 4h; at most 31d).'}
+                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long to pause the leader moves (default: 4h; at most 31d).'}
             example: {reason: asked for by treasury}
       responses:
         '200':
@@ -3440,16 +3444,16 @@ paths:
                 answered_by: n1
                 sees_all: true
                 nodes:
-                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:24729', client: 'tcp://127.0.0.1:23538', version: 0.3.0,
-                  started: '2026-12-27T12:37:27.768Z', age_ms: 0, identity: 100e9652f14bca718d84310a047aa922, drained: false, id: 1, zone: '',
-                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: 80e40f9e98e1, catalog_version: 7,
-                  catalog: b3ade66473d1, differs: ''}
+                - {name: n1, state: up, leaders: 1, replicas: 1, stopped: 0, peer: 'tcp://127.0.0.1:24071', client: 'tcp://127.0.0.1:26585', version: 0.3.0,
+                  started: '2026-12-27T13:07:30.576Z', age_ms: 0, identity: 33160b5cb2e2c184660c6546a66bb424, drained: false, id: 1, zone: '',
+                  stage: stays, votes: true, role: member, behind_ms: null, level_min: 1, level_max: 3, build: dcef0da0a025, catalog_version: 7,
+                  catalog: 975ada1cdaab, differs: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/node:
     get:
       operationId: getNode
       tags: [cluster]
-      summary: Show one node, with its loop and disk latencies
+      summary: Show one node, with its event loop and disk latencies
       description: Needs the role `read`.
       responses:
         '200':
@@ -3463,12 +3467,12 @@ paths:
                 leaders: 1
                 replicas: 1
                 stopped: 0
-                peer: tcp://127.0.0.1:24729
-                client: tcp://127.0.0.1:23538
+                peer: tcp://127.0.0.1:24071
+                client: tcp://127.0.0.1:26585
                 version: 0.3.0
-                started: '2026-12-27T12:37:27.768Z'
+                started: '2026-12-27T13:07:30.576Z'
                 age_ms: 0
-                identity: 100e9652f14bca718d84310a047aa922
+                identity: 33160b5cb2e2c184660c6546a66bb424
                 drained: false
                 id: 1
                 zone: ''
@@ -3478,18 +3482,18 @@ paths:
                 behind_ms: null
                 level_min: 1
                 level_max: 3
-                build: 80e40f9e98e1
+                build: dcef0da0a025
                 catalog_version: 7
-                catalog: b3ade66473d1
+                catalog: 975ada1cdaab
                 differs: ''
                 v: 1
                 cluster: test
                 lanes: 1
                 own_lanes: []
                 pace:
-                - {lane: 0, what: loop turn, since: start, count: 4965, p50_us: 33, p99_us: 29695, max_us: 34978, cpu_p99_us: 27647, cpu_max_us: 31698}
+                - {lane: 0, what: loop turn, since: start, count: 4821, p50_us: 28, p99_us: 26623, max_us: 37111, cpu_p99_us: 25599, cpu_max_us: 28376}
                 journals:
-                - {lane: 0, records: 420, bytes: 3338240, flushes: 407, waiting: 0, size_bytes: 4194304}
+                - {lane: 0, records: 418, bytes: 3338240, flushes: 407, waiting: 0, size_bytes: 4194304}
                 clock_ahead_ms: 0
                 disks:
                 - {lane: 0, free_bytes: 68719112192}
@@ -3510,7 +3514,7 @@ paths:
                 v: 1
                 cluster: test
                 node: n1
-                lines: ['2026-12-27T12:37:27.773Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
+                lines: ['2026-12-27T13:07:30.580Z info  node.starting node=n1 cluster=test lanes=1 formed=no']
         default: {$ref: '#/components/responses/Problem'}
   /v1/nodes/{node}:
     post:
@@ -3533,11 +3537,11 @@ paths:
               additionalProperties: false
               required: [peer]
               properties:
-                peer: {type: string, description: 'Address where it listens for other nodes, such as tcp://HOST:7410.'}
-                client: {type: string, description: 'Address where it listens for clients (default: the next port).'}
-                zone: {type: string, description: 'Its failure zone, such as a rack; replicas are spread over zones.'}
-                standby: {type: boolean, description: 'Add it as a standby on another site, which copies everything and never votes.'}
-                reason: {type: string, description: Why it is added; shown in 'op list'.}
+                peer: {type: string, description: 'Address where the node listens for other nodes, such as tcp://HOST:7410.'}
+                client: {type: string, description: 'Address where the node listens for clients (default: the port after that of --address).'}
+                zone: {type: string, description: 'The node''s failure zone, such as a rack; replicas are spread over zones.'}
+                standby: {type: boolean, description: 'Add the node as a standby at another site, which copies all data and never votes.'}
+                reason: {type: string, description: Why the node is added; shown in 'op list'.}
                 dry_run: {type: boolean, description: 'Show what would change, and change nothing.'}
             example: {reason: asked for by treasury, peer: 'tcp://127.0.0.1:1', client: 'tcp://127.0.0.1:2'}
       responses:
@@ -3574,7 +3578,7 @@ paths:
       - name: reason
         in: query
         required: false
-        description: Why it is removed; shown in 'op list'.
+        description: Why the node is removed; shown in 'op list'.
         schema: {type: string}
       - name: dry_run
         in: query
@@ -3591,7 +3595,7 @@ paths:
                 v: 1
                 applied: false
                 version: 38
-                changes: ['~ node n4, at uv://127.0.0.1:25964, for clients at tcp://127.0.0.1:26025']
+                changes: ['~ node n4, at uv://127.0.0.1:24932, for clients at tcp://127.0.0.1:26114']
                 warnings: []
                 shards: []
                 operation: op-38
@@ -3621,7 +3625,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                reason: {type: string, description: Why it is replaced; shown in 'op list'.}
+                reason: {type: string, description: Why the node is replaced; shown in 'op list'.}
                 dry_run: {type: boolean, description: 'Show what would change, and change nothing.'}
             example: {reason: asked for by treasury, dry_run: true}
       responses:
@@ -3633,11 +3637,11 @@ paths:
               example:
                 v: 1
                 applied: false
-                version: 40
-                changes: ['~ node n4, at uv://127.0.0.1:25964, for clients at tcp://127.0.0.1:26025']
+                version: 41
+                changes: ['~ node n4, at uv://127.0.0.1:24932, for clients at tcp://127.0.0.1:26114']
                 warnings: []
                 shards: []
-                operation: op-40
+                operation: op-41
         '202':
           description: 'Four eyes apply: a second person must approve it first.'
           content:
@@ -3665,8 +3669,8 @@ paths:
               additionalProperties: false
               required: [peer]
               properties:
-                peer: {type: string, description: 'Address where it listens for other nodes, such as tcp://HOST:7410.'}
-                client: {type: string, description: 'Address where it listens for clients (default: the next port).'}
+                peer: {type: string, description: 'Address where the node listens for other nodes, such as tcp://HOST:7410.'}
+                client: {type: string, description: 'Address where the node listens for clients (default: the port after that of --address).'}
                 dry_run: {type: boolean, description: 'Show what would change, and change nothing.'}
             example: {peer: 'tcp://127.0.0.1:1', client: 'tcp://127.0.0.1:2', dry_run: true}
       responses:
@@ -3709,8 +3713,8 @@ paths:
               additionalProperties: false
               required: [reason]
               properties:
-                reason: {type: string, description: Why it is drained; shown in status.}
-                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long it stays drained (default: 4h; at most 31d).'}
+                reason: {type: string, description: Why the node is drained; shown in status.}
+                ttl_ms: {type: integer, format: int64, minimum: 0, description: 'How long the node stays drained (default: 4h; at most 31d).'}
                 force: {type: boolean, description: Move leaders even near a cutoff or during an upload.}
             example: {reason: asked for by treasury}
       responses:
@@ -3775,7 +3779,7 @@ paths:
     get:
       operationId: getUpgrade
       tags: [cluster]
-      summary: Show the current format version, and what an upgrade is waiting for
+      summary: Show the cluster's data format version, and what an upgrade is waiting for
       description: Needs the role `read`.
       responses:
         '200':
@@ -3792,13 +3796,13 @@ paths:
                 finalized_by_itself: null
                 waits_for: ''
                 nodes:
-                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T12:37:27.768Z', files_missing: 0, shards: ''}
+                - {name: n1, heard: true, level_min: 1, level_max: 3, program: 0.3.0, started: '2026-12-27T13:07:30.576Z', files_missing: 0, shards: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/upgrade/finalize:
     post:
       operationId: postUpgradeFinalize
       tags: [cluster]
-      summary: Switch to the newest format version; nodes cannot be downgraded afterward
+      summary: Switch to Shardgate's newest data format; nodes cannot be downgraded afterward
       description: Needs the role `configure`.
       requestBody:
         required: false
@@ -3886,7 +3890,7 @@ paths:
       - name: allow
         in: query
         required: false
-        description: Set to retire to allow the change to retire shards.
+        description: Set to 'retire' to allow the change to retire shards, which then refuse new payments.
         schema: {type: string}
       requestBody:
         required: true
@@ -3933,7 +3937,7 @@ paths:
               example:
                 v: 1
                 versions:
-                - {version: 8, time: '2026-12-27T12:37:40.066Z', by: user/admin, objects: 1, changed: calendar weekdays}
+                - {version: 8, time: '2026-12-27T13:07:42.921Z', by: user/admin, objects: 1, changed: calendar weekdays}
         default: {$ref: '#/components/responses/Problem'}
   /v1/config/versions/{version}:
     get:
@@ -4006,7 +4010,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                reason: {type: string, description: Why it is rolled back; recorded in the audit trail.}
+                reason: {type: string, description: Why the configuration is rolled back; recorded in the audit trail.}
                 dry_run: {type: boolean, description: 'Show what would change, and change nothing.'}
                 allow: {type: string, description: 'Allow the change to retire shards, which then refuse new payments.'}
             example: {reason: asked for by treasury, dry_run: true}
@@ -4022,7 +4026,7 @@ paths:
                 version: 8
                 changes: []
                 warnings: ['objects added after that version are kept (1 in total, starting with calendar weekdays), but the restored settings
-                    do not use them']
+                    do not use them. A rollback does not delete configuration objects']
                 shards: []
                 differences: []
                 objects: []
@@ -4043,7 +4047,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Start after this cursor.
+        description: Start after this cursor, which the previous page gives.
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -4061,8 +4065,8 @@ paths:
                 answered_by: n1
                 endpoints:
                 - {name: bank-123000000, kind: directory, shards: 1, drop_dir: bank/123000000/inbox, staging_dir: bank/123000000/staging, node: n1,
-                  class: full, class_since: '2026-12-27T12:37:29.908Z', why: '', reachable: true, reachable_since: '2026-12-27T12:37:29.906Z',
-                  probed_at: '2026-12-27T12:37:29.908Z', free_bytes: 78676049920, key: null, key_until: null, requests: 215, p50_us: 6911, p99_us: 23477,
+                  class: full, class_since: '2026-12-27T13:07:32.390Z', why: '', reachable: true, reachable_since: '2026-12-27T13:07:32.388Z',
+                  probed_at: '2026-12-27T13:07:32.390Z', free_bytes: 78409277440, key: null, key_until: null, requests: 215, p50_us: 8191, p99_us: 17407,
                   trial: null, last_failure_at: null, last_failure: ''}
                 next: 2
                 more: false
@@ -4071,7 +4075,7 @@ paths:
     get:
       operationId: getEndpointsEndpoint
       tags: [cluster]
-      summary: Show an endpoint's settings, guarantees and recent failures
+      summary: Show a bank endpoint's settings, delivery guarantees and recent failures
       description: Needs the role `read`.
       parameters:
       - name: endpoint
@@ -4093,12 +4097,12 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T12:37:29.908Z', why: '', reachable: false, reachable_since: '2026-12-27T12:37:39.596Z',
-                  probed_at: '2026-12-27T12:37:39.586Z', free_bytes: 78674870272, key: null, key_until: null, requests: 217, p50_us: 6911, p99_us: 23477,
-                  trial: null, last_failure_at: '2026-12-27T12:37:39.596Z', last_failure: a directory endpoint has no host keys. Only SFTP endpoints
+                - {node: n1, class: full, class_since: '2026-12-27T13:07:32.390Z', why: '', reachable: false, reachable_since: '2026-12-27T13:07:41.665Z',
+                  probed_at: '2026-12-27T13:07:41.654Z', free_bytes: 78408101888, key: null, key_until: null, requests: 217, p50_us: 7935, p99_us: 17407,
+                  trial: null, last_failure_at: '2026-12-27T13:07:41.665Z', last_failure: a directory endpoint has no host keys. Only SFTP endpoints
                     have them}
                 failures:
-                - {node: n1, time: '2026-12-27T12:37:39.596Z', request: keys, text: a directory endpoint has no host keys. Only SFTP endpoints
+                - {node: n1, time: '2026-12-27T13:07:41.665Z', request: keys, text: a directory endpoint has no host keys. Only SFTP endpoints
                     have them}
         default: {$ref: '#/components/responses/Problem'}
   /v1/endpoints/{endpoint}/probe:
@@ -4135,8 +4139,8 @@ paths:
                 staging_dir: bank/123000000/staging
                 v: 1
                 nodes:
-                - {node: n1, class: full, class_since: '2026-12-27T12:37:29.908Z', why: '', reachable: true, reachable_since: '2026-12-27T12:37:29.906Z',
-                  probed_at: '2026-12-27T12:37:39.586Z', free_bytes: 78674870272, key: null, key_until: null, requests: 216, p50_us: 6911, p99_us: 23477,
+                - {node: n1, class: full, class_since: '2026-12-27T13:07:32.390Z', why: '', reachable: true, reachable_since: '2026-12-27T13:07:32.388Z',
+                  probed_at: '2026-12-27T13:07:41.654Z', free_bytes: 78408101888, key: null, key_until: null, requests: 216, p50_us: 7935, p99_us: 17407,
                   trial: null, last_failure_at: null, last_failure: ''}
                 failures: []
         default: {$ref: '#/components/responses/Problem'}
@@ -4205,9 +4209,9 @@ paths:
                   cursor: 115
                   behind: 0
                   taken: 111
-                  taken_at: '2026-12-27T12:37:36.088Z'
+                  taken_at: '2026-12-27T13:07:38.618Z'
                   failing_since: null
-                  url: http://127.0.0.1:38861/events
+                  url: http://127.0.0.1:44383/events
                   kinds: []
                   form: events
                   why: ''
@@ -4240,9 +4244,9 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                from: {type: integer, format: int64, minimum: 0, description: 'Resend every event after this cursor (default: the events that
-                    could not be delivered).'}
-                reason: {type: string, description: Why they are sent again; recorded in the shard's events.}
+                from: {type: integer, format: int64, minimum: 0, description: 'Resend every event after the one with this cursor (default: only
+                    the events that could not be delivered).'}
+                reason: {type: string, description: Why the events are sent again; recorded in the shard's events.}
             example: {reason: asked for by treasury, from: 115}
       responses:
         '200':
@@ -4250,7 +4254,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Done'}
-              example: {v: 1, outcome: done, index: 233, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 231, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/users:
     get:
@@ -4297,7 +4301,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: 1ab2414bd80e, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: b29bea826187, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postUsersName
@@ -4465,7 +4469,7 @@ paths:
                 disabled: false
                 v: 1
                 tokens:
-                - {id: 9f02c150cfe8, owner: service/payroll, expires: '2027-03-27', expired: false}
+                - {id: 8110d5c509a6, owner: service/payroll, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: postServicesName
@@ -4603,7 +4607,7 @@ paths:
               example:
                 v: 1
                 tokens:
-                - {id: 1ab2414bd80e, owner: user/alice, expires: '2027-03-27', expired: false}
+                - {id: b29bea826187, owner: user/alice, expires: '2027-03-27', expired: false}
         default: {$ref: '#/components/responses/Problem'}
   /v1/tokens/{token}:
     delete:
@@ -4627,7 +4631,7 @@ paths:
                 v: 1
                 applied: true
                 version: 15
-                changes: ['- token 1ab2414bd80e']
+                changes: ['- token b29bea826187']
                 warnings: []
                 shards: []
         '202':
@@ -4651,12 +4655,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: b7b5a2a2
+                - id: 20083ba1
                   verb: users add
-                  state: approved
+                  state: rejected
                   by: user/admin
-                  made: '2026-12-27T12:37:43.363Z'
-                  expires: '2026-12-28T12:37:43.363Z'
+                  made: '2026-12-27T13:07:45.424Z'
+                  expires: '2026-12-28T13:07:45.424Z'
                   decided_by: user/bob
                   role: admin
                   changes: [+ user user/carol]
@@ -4682,12 +4686,12 @@ paths:
               example:
                 v: 1
                 proposals:
-                - id: 123000000-245
+                - id: 123000000-243
                   verb: transfers release
                   state: rejected
                   by: user/admin
-                  made: '2026-12-27T12:37:42.983Z'
-                  expires: '2026-12-28T12:37:42.983Z'
+                  made: '2026-12-27T13:07:45.387Z'
+                  expires: '2026-12-28T13:07:45.387Z'
                   decided_by: user/bob
                   role: release
                   changes: ['payment T0000024: asked for by treasury']
@@ -4711,12 +4715,12 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/Proposal'}
               example:
-                id: 123000000-245
+                id: 123000000-243
                 verb: transfers release
                 state: open
                 by: user/admin
-                made: '2026-12-27T12:37:42.983Z'
-                expires: '2026-12-28T12:37:42.983Z'
+                made: '2026-12-27T13:07:45.387Z'
+                expires: '2026-12-28T13:07:45.387Z'
                 decided_by: ''
                 role: release
                 changes: ['payment T0000024: asked for by treasury']
@@ -4748,7 +4752,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 252, file: 0, window: '', text: '', verb: transfers release}
+              example: {v: 1, outcome: done, index: 250, file: 0, window: '', text: '', verb: transfers release}
         default: {$ref: '#/components/responses/Problem'}
   /v1/proposals/{id}/reject:
     post:
@@ -4776,13 +4780,13 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Decision'}
-              example: {v: 1, outcome: done, index: 248, file: 0, window: '', text: ''}
+              example: {v: 1, outcome: done, index: 246, file: 0, window: '', text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/audit:
     get:
       operationId: getAudit
       tags: [cluster]
-      summary: List changes, refusals and views of account numbers, newest first
+      summary: 'List the audit trail, newest first: changes, refused requests and views of account numbers'
       description: Needs the role `audit`.
       parameters:
       - name: by
@@ -4798,12 +4802,12 @@ paths:
       - name: since
         in: query
         required: false
-        description: 'Only records since then: 2026-11-30 (UTC), or on the command line 30m or 2h.'
+        description: Only records since this time, such as 2026-11-30 (UTC); the CLI also takes an age such as 30m or 2h.
         schema: {type: string}
       - name: from
         in: query
         required: false
-        description: Continue after this cursor.
+        description: Continue after this cursor, which the previous page gives.
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -4824,7 +4828,7 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 194, time: '2026-12-27T12:37:37.359Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
+                - {number: 194, time: '2026-12-27T13:07:40.385Z', kind: act, node: n1, who: user/admin, from: 127.0.0.1, verb: transfers show,
                   routing_number: '123000000', subject: id=T0000023, reason: '', arguments: c7311b04679c3b1550e4cc493265bc1aae0a3bbcbfe0dd4fd93babe2a7c58ea0,
                   outcome: done, text: ''}
                 next: 1
@@ -4861,9 +4865,9 @@ paths:
               example:
                 v: 1
                 records:
-                - {number: 1, time: '2026-12-27T12:37:27.920Z', kind: act, node: n2, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
-                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: f3aa1aa34babf7f2, sequence: 1,
-                  act: 0, chain: 8acb41c92f0a358950a958fa07a83d79cbf31d002d9ec2f50dac1e4c2f450813, record: 080110f3d5ea98bae9eafbf201180122026e3228f08586bcab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
+                - {number: 1, time: '2026-12-27T13:07:30.682Z', kind: act, node: n2, who: user/admin, from: 127.0.0.1, verb: upgrade finalize,
+                  routing_number: '', subject: '', reason: '', arguments: '', outcome: '', text: '', count: 0, process: d5662262aa0ad34d, sequence: 1,
+                  act: 0, chain: 84f0327a3dff2e166f6cdbe6253ce7b77e744c1b2169a1c6a88d6e9967753a85, record: 080110d5cd8991a6d5c2e94d180122026e3228fa89f4bcab34320a757365722f61646d696e3a093132372e302e302e314210757067726164652066696e616c697a65}
                 next: 195
                 more: false
         default: {$ref: '#/components/responses/Problem'}
@@ -4883,7 +4887,7 @@ paths:
                 v: 1
                 answered_by: n1
                 keys:
-                - {key: 1, state: retired, created: '2026-12-27T12:37:28.319Z', retired: '2026-12-27T12:37:41.501Z'}
+                - {key: 1, state: retired, created: '2026-12-27T13:07:31.098Z', retired: '2026-12-27T13:07:44.252Z'}
                 nodes:
                 - {node: n1, has: the key in use, done: true, left: 0}
         default: {$ref: '#/components/responses/Problem'}
@@ -4963,7 +4967,7 @@ paths:
     get:
       operationId: getFsckAba
       tags: [cluster]
-      summary: Read a replica's log, rows and files, and report any damage
+      summary: Read all of a replica's stored data, and report any damage
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -4980,7 +4984,7 @@ paths:
               example:
                 v: 1
                 checked:
-                - {routing_number: '123000000', what: entries of the log, count: 231, ok: true, text: ''}
+                - {routing_number: '123000000', what: entries of the log, count: 230, ok: true, text: ''}
         default: {$ref: '#/components/responses/Problem'}
   /v1/hash/{aba}:
     get:
@@ -5000,7 +5004,7 @@ paths:
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Hash'}
-              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 231, applied_term: 2, digest: 11dda123d1cc7a8f5d2b65f22c21a657b2355db9d6ffc8f1b3c0880c732dddbb}
+              example: {v: 1, node: n1, routing_number: '123000000', applied_index: 230, applied_term: 2, digest: f923fa2ed3c33692f49b9189ad86b462a036174aaa90ac0bb27278238dd09d94}
         default: {$ref: '#/components/responses/Problem'}
   /v1/log/{aba}:
     get:
@@ -5038,10 +5042,10 @@ paths:
               example:
                 v: 1
                 first: 1
-                last: 231
+                last: 230
                 entries:
                 - {index: 1, term: 1, type: change, bytes: 48}
-                next: 232
+                next: 231
                 more: false
         default: {$ref: '#/components/responses/Problem'}
   /v1:
@@ -5097,8 +5101,8 @@ webhooks:
               routing_number: '123000000'
               events:
               - cursor: 54
-                index: 96
-                time: '2026-12-27T12:37:31.399Z'
+                index: 93
+                time: '2026-12-27T13:07:33.598Z'
                 kind: receiver.allowed
                 subject: T0000001
                 text: 'the receiver''s account was unblocked by user/admin: asked for by treasury'
@@ -5141,7 +5145,7 @@ webhooks:
               type: screening
               routing_number: '123000013'
               transfers:
-              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T12:37:30.689Z',
+              - {id: T0000012, routing_number: '123000013', state: held, status: held, seq: 1, index: 8, accepted_at: '2026-12-27T13:07:33.042Z',
                 originator: acme, sec: PPD, entry_description: SALARY, side: credit, account_type: checking, rdfi: 091000019, account: '7000012',
                 amount: 112, name: Goldie Locks, individual_id: T0000012, held_index: 8, held_why: the screening service has not answered yet}
       responses:
@@ -5208,7 +5212,7 @@ webhooks:
                     batchControl: {id: '', serviceClassCode: 200, entryAddendaCount: 2, entryHash: 12300000, totalDebit: 0, totalCredit: 101,
                       companyIdentification: '1234567890', ODFIIdentification: 09100001, batchNumber: 1}
                   IATBatches: null
-                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '1237',
+                  fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '1307',
                     fileIDModifier: A, immediateDestinationName: FABLE BANK, immediateOriginName: ACME ANVILS, referenceCode: ''}
                   fileControl: {id: '', batchCount: 4, blockCount: 2, entryAddendaCount: 8, entryHash: 49200000, totalDebit: 0, totalCredit: 102}
                 returns:
@@ -5269,12 +5273,13 @@ components:
         id:
           type: string
           maxLength: 64
-          description: 'The idempotency key: printable ASCII, unique for the routing number forever.'
+          description: The payment's ID and idempotency key, in printable ASCII. It can never be used for another payment of the same routing
+            number.
           examples: [acme-0018]
         routing_number:
           type: string
           pattern: ^[0-9]{9}$
-          description: The bank that gets the file, which selects the shard.
+          description: The routing number of the originating bank, which gets the file. It selects the shard.
           examples: ['231380104']
         originator:
           type: string
@@ -5284,7 +5289,7 @@ components:
         sec:
           type: string
           enum: [PPD, CCD, CTX, WEB, TEL, ARC, BOC, POP, RCK]
-          description: The Standard Entry Class code; ARC, BOC, POP and RCK are converted checks and need format version 2.
+          description: The Standard Entry Class code. ARC, BOC, POP and RCK are converted checks, and need Shardgate's format version 2.
           examples: [PPD]
         entry_description:
           type: string
@@ -5316,7 +5321,8 @@ components:
           format: int64
           minimum: 0
           maximum: 9999999999
-          description: 'Whole cents (ARC, BOC, POP: at most 2500000; RCK: 249999), and 0 only for a prenote or a CCD or CTX entry with addenda.'
+          description: The amount in whole cents, at most 2500000 for ARC, BOC and POP, and 249999 for RCK. It can be 0 only for a prenote, or
+            for a CCD or CTX entry with addenda.
           examples: [125000]
         name:
           type: string
@@ -5354,7 +5360,7 @@ components:
         reverses:
           type: [string, 'null']
           maxLength: 64
-          description: The id of a payment to reverse; needs format version 2.
+          description: The id of an earlier payment that this payment reverses. It needs Shardgate's format version 2.
           examples: [acme-0017]
         metadata:
           description: Your own data, which is stored with the payment and shown with it, but never sent to the bank.
@@ -5364,7 +5370,8 @@ components:
           type: [array, 'null']
           maxItems: 9999
           items: {type: string, maxLength: 80}
-          description: 'Payment-related information: one text for PPD, CCD and WEB, up to 9,999 for CTX (999 in format version 1), and none otherwise.'
+          description: Payment-related information, as a list of texts. PPD, CCD and WEB allow one, CTX up to 9,999 (999 in Shardgate's format
+            version 1), and other SEC codes none.
           examples:
           - [INVOICE 4711]
         check_serial:
@@ -5390,20 +5397,23 @@ components:
         after_prenote:
           type: [string, 'null']
           maxLength: 64
-          description: The id of an accepted prenote, after which this payment waits for prenote_wait banking days.
+          description: The id of an accepted prenote. This payment is dated at least as many banking days after it as the shard's prenote_wait
+            setting says.
           examples: [acme-0015]
         hold:
           type: [boolean, 'null']
-          description: Accept the payment but keep it out of files until 'transfers release'; not allowed with reverses.
+          description: Accept the payment, but put it on hold until an operator runs 'shardgate transfers release'. A reversal cannot be put on
+            hold.
           examples: [true]
         corrects:
           type: [string, 'null']
           maxLength: 64
-          description: The id of a payment that got a notification of change (NOC), to send the next one with the corrected data.
+          description: The id of an earlier payment that got a notification of change (NOC). This payment uses the corrected data from that NOC.
           examples: [acme-0014]
         consent:
           type: [boolean, 'null']
-          description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version 3.'
+          description: 'For a payment that sets retries: confirms that the receiver has agreed to a new debit after a stop payment (R08). It needs
+            Shardgate''s format version 3.'
           examples: [true]
     FollowUpTransfer:
       description: A reversal, retry or correction, which takes its other fields from the original. The id is required unless the header Idempotency-Key
@@ -5415,12 +5425,13 @@ components:
         id:
           type: string
           maxLength: 64
-          description: 'The idempotency key: printable ASCII, unique for the routing number forever.'
+          description: The payment's ID and idempotency key, in printable ASCII. It can never be used for another payment of the same routing
+            number.
           examples: [acme-0018]
         routing_number:
           type: string
           pattern: ^[0-9]{9}$
-          description: The bank that gets the file, which selects the shard.
+          description: The routing number of the originating bank, which gets the file. It selects the shard.
           examples: ['231380104']
         originator:
           type: string
@@ -5430,7 +5441,7 @@ components:
         sec:
           type: string
           enum: [PPD, CCD, CTX, WEB, TEL, ARC, BOC, POP, RCK]
-          description: The Standard Entry Class code; ARC, BOC, POP and RCK are converted checks and need format version 2.
+          description: The Standard Entry Class code. ARC, BOC, POP and RCK are converted checks, and need Shardgate's format version 2.
           examples: [PPD]
         entry_description:
           type: string
@@ -5462,7 +5473,8 @@ components:
           format: int64
           minimum: 0
           maximum: 9999999999
-          description: 'Whole cents (ARC, BOC, POP: at most 2500000; RCK: 249999), and 0 only for a prenote or a CCD or CTX entry with addenda.'
+          description: The amount in whole cents, at most 2500000 for ARC, BOC and POP, and 249999 for RCK. It can be 0 only for a prenote, or
+            for a CCD or CTX entry with addenda.
           examples: [125000]
         name:
           type: string
@@ -5500,7 +5512,7 @@ components:
         reverses:
           type: [string, 'null']
           maxLength: 64
-          description: The id of a payment to reverse; needs format version 2.
+          description: The id of an earlier payment that this payment reverses. It needs Shardgate's format version 2.
           examples: [acme-0017]
         metadata:
           description: Your own data, which is stored with the payment and shown with it, but never sent to the bank.
@@ -5510,7 +5522,8 @@ components:
           type: [array, 'null']
           maxItems: 9999
           items: {type: string, maxLength: 80}
-          description: 'Payment-related information: one text for PPD, CCD and WEB, up to 9,999 for CTX (999 in format version 1), and none otherwise.'
+          description: Payment-related information, as a list of texts. PPD, CCD and WEB allow one, CTX up to 9,999 (999 in Shardgate's format
+            version 1), and other SEC codes none.
           examples:
           - [INVOICE 4711]
         check_serial:
@@ -5536,20 +5549,23 @@ components:
         after_prenote:
           type: [string, 'null']
           maxLength: 64
-          description: The id of an accepted prenote, after which this payment waits for prenote_wait banking days.
+          description: The id of an accepted prenote. This payment is dated at least as many banking days after it as the shard's prenote_wait
+            setting says.
           examples: [acme-0015]
         hold:
           type: [boolean, 'null']
-          description: Accept the payment but keep it out of files until 'transfers release'; not allowed with reverses.
+          description: Accept the payment, but put it on hold until an operator runs 'shardgate transfers release'. A reversal cannot be put on
+            hold.
           examples: [true]
         corrects:
           type: [string, 'null']
           maxLength: 64
-          description: The id of a payment that got a notification of change (NOC), to send the next one with the corrected data.
+          description: The id of an earlier payment that got a notification of change (NOC). This payment uses the corrected data from that NOC.
           examples: [acme-0014]
         consent:
           type: [boolean, 'null']
-          description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version 3.'
+          description: 'For a payment that sets retries: confirms that the receiver has agreed to a new debit after a stop payment (R08). It needs
+            Shardgate''s format version 3.'
           examples: [true]
       not:
         properties:
@@ -5798,13 +5814,15 @@ components:
       required: [id, routing_number, originator, sec, entry_description, side, account_type, rdfi, account, amount, name, state, status, seq,
         index, accepted_at]
       properties:
-        id: {type: string, description: 'The idempotency key: printable ASCII, unique for the routing number forever.'}
-        routing_number: {type: string, pattern: '^[0-9]{9}$', description: 'The bank that gets the file, which selects the shard.'}
+        id: {type: string, description: 'The payment''s ID and idempotency key, in printable ASCII. It can never be used for another payment of
+            the same routing number.'}
+        routing_number: {type: string, pattern: '^[0-9]{9}$', description: 'The routing number of the originating bank, which gets the file. It
+            selects the shard.'}
         originator: {type: string, description: The name of one of the shard's originators in the configuration.}
         sec:
           type: string
           enum: [PPD, CCD, CTX, WEB, TEL, ARC, BOC, POP, RCK, IAT, CIE, MTE, POS, SHR, TRC, TRX, XCK, DISHONOR]
-          description: The Standard Entry Class code; ARC, BOC, POP and RCK are converted checks and need format version 2.
+          description: The Standard Entry Class code. ARC, BOC, POP and RCK are converted checks, and need Shardgate's format version 2.
         entry_description: {type: string, description: 'The company entry description, which the receiver sees on the statement.'}
         side:
           type: string
@@ -5816,8 +5834,8 @@ components:
           description: The type of the receiver's account.
         rdfi: {type: string, pattern: '^[0-9]{9}$', description: 'The routing number of the receiver''s bank, with a valid check digit.'}
         account: {type: string, description: The receiver's account number; spaces are removed and do not count toward the length.}
-        amount: {type: integer, format: int64, description: 'Whole cents (ARC, BOC, POP: at most 2500000; RCK: 249999), and 0 only for a prenote
-            or a CCD or CTX entry with addenda.'}
+        amount: {type: integer, format: int64, description: 'The amount in whole cents, at most 2500000 for ARC, BOC and POP, and 249999 for RCK.
+            It can be 0 only for a prenote, or for a CCD or CTX entry with addenda.'}
         name: {type: string, description: 'The receiver''s name, which is optional for ARC, BOC and POP and has at most 16 characters for CTX.'}
         individual_id: {type: string, description: The originator's identifier for the receiver; not allowed with converted checks.}
         discretionary: {type: string, description: The entry's discretionary data; not allowed with WEB and TEL.}
@@ -5829,24 +5847,27 @@ components:
         same_day: {type: boolean, description: Ask for same-day settlement.}
         effective_date: {type: string, format: date, description: The day on which the payment should settle; by default the earliest that the
             rules allow.}
-        reverses: {type: string, description: The id of a payment to reverse; needs format version 2.}
+        reverses: {type: string, description: The id of an earlier payment that this payment reverses. It needs Shardgate's format version 2.}
         metadata: {description: 'Your own data, which is stored with the payment and shown with it, but never sent to the bank.'}
         addenda:
           type: array
           items: {type: string}
-          description: 'Payment-related information: one text for PPD, CCD and WEB, up to 9,999 for CTX (999 in format version 1), and none otherwise.'
+          description: Payment-related information, as a list of texts. PPD, CCD and WEB allow one, CTX up to 9,999 (999 in Shardgate's format
+            version 1), and other SEC codes none.
         check_serial: {type: string, description: 'The check''s serial number: required for ARC, BOC, POP (at most 9 characters) and RCK, and
             not allowed otherwise.'}
         terminal_city: {type: string, description: 'The city where the check was taken: required for POP, and not allowed otherwise.'}
         terminal_state: {type: string, description: 'The state where the check was taken, as two capital letters: required for POP, and not allowed
             otherwise.'}
         retries: {type: string, description: 'The id of a debit that was returned unpaid, to present it again.'}
-        after_prenote: {type: string, description: 'The id of an accepted prenote, after which this payment waits for prenote_wait banking days.'}
-        hold: {type: boolean, description: Accept the payment but keep it out of files until 'transfers release'; not allowed with reverses.}
-        corrects: {type: string, description: 'The id of a payment that got a notification of change (NOC), to send the next one with the corrected
-            data.'}
-        consent: {type: boolean, description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version
-            3.'}
+        after_prenote: {type: string, description: The id of an accepted prenote. This payment is dated at least as many banking days after it
+            as the shard's prenote_wait setting says.}
+        hold: {type: boolean, description: 'Accept the payment, but put it on hold until an operator runs ''shardgate transfers release''. A reversal
+            cannot be put on hold.'}
+        corrects: {type: string, description: The id of an earlier payment that got a notification of change (NOC). This payment uses the corrected
+            data from that NOC.}
+        consent: {type: boolean, description: 'For a payment that sets retries: confirms that the receiver has agreed to a new debit after a stop
+            payment (R08). It needs Shardgate''s format version 3.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
         status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
@@ -5892,13 +5913,15 @@ components:
         index, accepted_at]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
-        id: {type: string, description: 'The idempotency key: printable ASCII, unique for the routing number forever.'}
-        routing_number: {type: string, pattern: '^[0-9]{9}$', description: 'The bank that gets the file, which selects the shard.'}
+        id: {type: string, description: 'The payment''s ID and idempotency key, in printable ASCII. It can never be used for another payment of
+            the same routing number.'}
+        routing_number: {type: string, pattern: '^[0-9]{9}$', description: 'The routing number of the originating bank, which gets the file. It
+            selects the shard.'}
         originator: {type: string, description: The name of one of the shard's originators in the configuration.}
         sec:
           type: string
           enum: [PPD, CCD, CTX, WEB, TEL, ARC, BOC, POP, RCK, IAT, CIE, MTE, POS, SHR, TRC, TRX, XCK, DISHONOR]
-          description: The Standard Entry Class code; ARC, BOC, POP and RCK are converted checks and need format version 2.
+          description: The Standard Entry Class code. ARC, BOC, POP and RCK are converted checks, and need Shardgate's format version 2.
         entry_description: {type: string, description: 'The company entry description, which the receiver sees on the statement.'}
         side:
           type: string
@@ -5910,8 +5933,8 @@ components:
           description: The type of the receiver's account.
         rdfi: {type: string, pattern: '^[0-9]{9}$', description: 'The routing number of the receiver''s bank, with a valid check digit.'}
         account: {type: string, description: The receiver's account number; spaces are removed and do not count toward the length.}
-        amount: {type: integer, format: int64, description: 'Whole cents (ARC, BOC, POP: at most 2500000; RCK: 249999), and 0 only for a prenote
-            or a CCD or CTX entry with addenda.'}
+        amount: {type: integer, format: int64, description: 'The amount in whole cents, at most 2500000 for ARC, BOC and POP, and 249999 for RCK.
+            It can be 0 only for a prenote, or for a CCD or CTX entry with addenda.'}
         name: {type: string, description: 'The receiver''s name, which is optional for ARC, BOC and POP and has at most 16 characters for CTX.'}
         individual_id: {type: string, description: The originator's identifier for the receiver; not allowed with converted checks.}
         discretionary: {type: string, description: The entry's discretionary data; not allowed with WEB and TEL.}
@@ -5923,24 +5946,27 @@ components:
         same_day: {type: boolean, description: Ask for same-day settlement.}
         effective_date: {type: string, format: date, description: The day on which the payment should settle; by default the earliest that the
             rules allow.}
-        reverses: {type: string, description: The id of a payment to reverse; needs format version 2.}
+        reverses: {type: string, description: The id of an earlier payment that this payment reverses. It needs Shardgate's format version 2.}
         metadata: {description: 'Your own data, which is stored with the payment and shown with it, but never sent to the bank.'}
         addenda:
           type: array
           items: {type: string}
-          description: 'Payment-related information: one text for PPD, CCD and WEB, up to 9,999 for CTX (999 in format version 1), and none otherwise.'
+          description: Payment-related information, as a list of texts. PPD, CCD and WEB allow one, CTX up to 9,999 (999 in Shardgate's format
+            version 1), and other SEC codes none.
         check_serial: {type: string, description: 'The check''s serial number: required for ARC, BOC, POP (at most 9 characters) and RCK, and
             not allowed otherwise.'}
         terminal_city: {type: string, description: 'The city where the check was taken: required for POP, and not allowed otherwise.'}
         terminal_state: {type: string, description: 'The state where the check was taken, as two capital letters: required for POP, and not allowed
             otherwise.'}
         retries: {type: string, description: 'The id of a debit that was returned unpaid, to present it again.'}
-        after_prenote: {type: string, description: 'The id of an accepted prenote, after which this payment waits for prenote_wait banking days.'}
-        hold: {type: boolean, description: Accept the payment but keep it out of files until 'transfers release'; not allowed with reverses.}
-        corrects: {type: string, description: 'The id of a payment that got a notification of change (NOC), to send the next one with the corrected
-            data.'}
-        consent: {type: boolean, description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version
-            3.'}
+        after_prenote: {type: string, description: The id of an accepted prenote. This payment is dated at least as many banking days after it
+            as the shard's prenote_wait setting says.}
+        hold: {type: boolean, description: 'Accept the payment, but put it on hold until an operator runs ''shardgate transfers release''. A reversal
+            cannot be put on hold.'}
+        corrects: {type: string, description: The id of an earlier payment that got a notification of change (NOC). This payment uses the corrected
+            data from that NOC.}
+        consent: {type: boolean, description: 'For a payment that sets retries: confirms that the receiver has agreed to a new debit after a stop
+            payment (R08). It needs Shardgate''s format version 3.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
         status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
@@ -6002,13 +6028,15 @@ components:
         index, accepted_at, steps]
       properties:
         v: {type: integer, format: int64, description: 'The version of the document''s format, always 1.'}
-        id: {type: string, description: 'The idempotency key: printable ASCII, unique for the routing number forever.'}
-        routing_number: {type: string, pattern: '^[0-9]{9}$', description: 'The bank that gets the file, which selects the shard.'}
+        id: {type: string, description: 'The payment''s ID and idempotency key, in printable ASCII. It can never be used for another payment of
+            the same routing number.'}
+        routing_number: {type: string, pattern: '^[0-9]{9}$', description: 'The routing number of the originating bank, which gets the file. It
+            selects the shard.'}
         originator: {type: string, description: The name of one of the shard's originators in the configuration.}
         sec:
           type: string
           enum: [PPD, CCD, CTX, WEB, TEL, ARC, BOC, POP, RCK, IAT, CIE, MTE, POS, SHR, TRC, TRX, XCK, DISHONOR]
-          description: The Standard Entry Class code; ARC, BOC, POP and RCK are converted checks and need format version 2.
+          description: The Standard Entry Class code. ARC, BOC, POP and RCK are converted checks, and need Shardgate's format version 2.
         entry_description: {type: string, description: 'The company entry description, which the receiver sees on the statement.'}
         side:
           type: string
@@ -6020,8 +6048,8 @@ components:
           description: The type of the receiver's account.
         rdfi: {type: string, pattern: '^[0-9]{9}$', description: 'The routing number of the receiver''s bank, with a valid check digit.'}
         account: {type: string, description: The receiver's account number; spaces are removed and do not count toward the length.}
-        amount: {type: integer, format: int64, description: 'Whole cents (ARC, BOC, POP: at most 2500000; RCK: 249999), and 0 only for a prenote
-            or a CCD or CTX entry with addenda.'}
+        amount: {type: integer, format: int64, description: 'The amount in whole cents, at most 2500000 for ARC, BOC and POP, and 249999 for RCK.
+            It can be 0 only for a prenote, or for a CCD or CTX entry with addenda.'}
         name: {type: string, description: 'The receiver''s name, which is optional for ARC, BOC and POP and has at most 16 characters for CTX.'}
         individual_id: {type: string, description: The originator's identifier for the receiver; not allowed with converted checks.}
         discretionary: {type: string, description: The entry's discretionary data; not allowed with WEB and TEL.}
@@ -6033,24 +6061,27 @@ components:
         same_day: {type: boolean, description: Ask for same-day settlement.}
         effective_date: {type: string, format: date, description: The day on which the payment should settle; by default the earliest that the
             rules allow.}
-        reverses: {type: string, description: The id of a payment to reverse; needs format version 2.}
+        reverses: {type: string, description: The id of an earlier payment that this payment reverses. It needs Shardgate's format version 2.}
         metadata: {description: 'Your own data, which is stored with the payment and shown with it, but never sent to the bank.'}
         addenda:
           type: array
           items: {type: string}
-          description: 'Payment-related information: one text for PPD, CCD and WEB, up to 9,999 for CTX (999 in format version 1), and none otherwise.'
+          description: Payment-related information, as a list of texts. PPD, CCD and WEB allow one, CTX up to 9,999 (999 in Shardgate's format
+            version 1), and other SEC codes none.
         check_serial: {type: string, description: 'The check''s serial number: required for ARC, BOC, POP (at most 9 characters) and RCK, and
             not allowed otherwise.'}
         terminal_city: {type: string, description: 'The city where the check was taken: required for POP, and not allowed otherwise.'}
         terminal_state: {type: string, description: 'The state where the check was taken, as two capital letters: required for POP, and not allowed
             otherwise.'}
         retries: {type: string, description: 'The id of a debit that was returned unpaid, to present it again.'}
-        after_prenote: {type: string, description: 'The id of an accepted prenote, after which this payment waits for prenote_wait banking days.'}
-        hold: {type: boolean, description: Accept the payment but keep it out of files until 'transfers release'; not allowed with reverses.}
-        corrects: {type: string, description: 'The id of a payment that got a notification of change (NOC), to send the next one with the corrected
-            data.'}
-        consent: {type: boolean, description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version
-            3.'}
+        after_prenote: {type: string, description: The id of an accepted prenote. This payment is dated at least as many banking days after it
+            as the shard's prenote_wait setting says.}
+        hold: {type: boolean, description: 'Accept the payment, but put it on hold until an operator runs ''shardgate transfers release''. A reversal
+            cannot be put on hold.'}
+        corrects: {type: string, description: The id of an earlier payment that got a notification of change (NOC). This payment uses the corrected
+            data from that NOC.}
+        consent: {type: boolean, description: 'For a payment that sets retries: confirms that the receiver has agreed to a new debit after a stop
+            payment (R08). It needs Shardgate''s format version 3.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
         status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}
@@ -6551,13 +6582,15 @@ components:
       required: [id, routing_number, originator, sec, entry_description, side, account_type, rdfi, account, amount, name, state, status, seq,
         index, accepted_at, batch, trace_number]
       properties:
-        id: {type: string, description: 'The idempotency key: printable ASCII, unique for the routing number forever.'}
-        routing_number: {type: string, pattern: '^[0-9]{9}$', description: 'The bank that gets the file, which selects the shard.'}
+        id: {type: string, description: 'The payment''s ID and idempotency key, in printable ASCII. It can never be used for another payment of
+            the same routing number.'}
+        routing_number: {type: string, pattern: '^[0-9]{9}$', description: 'The routing number of the originating bank, which gets the file. It
+            selects the shard.'}
         originator: {type: string, description: The name of one of the shard's originators in the configuration.}
         sec:
           type: string
           enum: [PPD, CCD, CTX, WEB, TEL, ARC, BOC, POP, RCK, IAT, CIE, MTE, POS, SHR, TRC, TRX, XCK, DISHONOR]
-          description: The Standard Entry Class code; ARC, BOC, POP and RCK are converted checks and need format version 2.
+          description: The Standard Entry Class code. ARC, BOC, POP and RCK are converted checks, and need Shardgate's format version 2.
         entry_description: {type: string, description: 'The company entry description, which the receiver sees on the statement.'}
         side:
           type: string
@@ -6569,8 +6602,8 @@ components:
           description: The type of the receiver's account.
         rdfi: {type: string, pattern: '^[0-9]{9}$', description: 'The routing number of the receiver''s bank, with a valid check digit.'}
         account: {type: string, description: The receiver's account number; spaces are removed and do not count toward the length.}
-        amount: {type: integer, format: int64, description: 'Whole cents (ARC, BOC, POP: at most 2500000; RCK: 249999), and 0 only for a prenote
-            or a CCD or CTX entry with addenda.'}
+        amount: {type: integer, format: int64, description: 'The amount in whole cents, at most 2500000 for ARC, BOC and POP, and 249999 for RCK.
+            It can be 0 only for a prenote, or for a CCD or CTX entry with addenda.'}
         name: {type: string, description: 'The receiver''s name, which is optional for ARC, BOC and POP and has at most 16 characters for CTX.'}
         individual_id: {type: string, description: The originator's identifier for the receiver; not allowed with converted checks.}
         discretionary: {type: string, description: The entry's discretionary data; not allowed with WEB and TEL.}
@@ -6582,24 +6615,27 @@ components:
         same_day: {type: boolean, description: Ask for same-day settlement.}
         effective_date: {type: string, format: date, description: The day on which the payment should settle; by default the earliest that the
             rules allow.}
-        reverses: {type: string, description: The id of a payment to reverse; needs format version 2.}
+        reverses: {type: string, description: The id of an earlier payment that this payment reverses. It needs Shardgate's format version 2.}
         metadata: {description: 'Your own data, which is stored with the payment and shown with it, but never sent to the bank.'}
         addenda:
           type: array
           items: {type: string}
-          description: 'Payment-related information: one text for PPD, CCD and WEB, up to 9,999 for CTX (999 in format version 1), and none otherwise.'
+          description: Payment-related information, as a list of texts. PPD, CCD and WEB allow one, CTX up to 9,999 (999 in Shardgate's format
+            version 1), and other SEC codes none.
         check_serial: {type: string, description: 'The check''s serial number: required for ARC, BOC, POP (at most 9 characters) and RCK, and
             not allowed otherwise.'}
         terminal_city: {type: string, description: 'The city where the check was taken: required for POP, and not allowed otherwise.'}
         terminal_state: {type: string, description: 'The state where the check was taken, as two capital letters: required for POP, and not allowed
             otherwise.'}
         retries: {type: string, description: 'The id of a debit that was returned unpaid, to present it again.'}
-        after_prenote: {type: string, description: 'The id of an accepted prenote, after which this payment waits for prenote_wait banking days.'}
-        hold: {type: boolean, description: Accept the payment but keep it out of files until 'transfers release'; not allowed with reverses.}
-        corrects: {type: string, description: 'The id of a payment that got a notification of change (NOC), to send the next one with the corrected
-            data.'}
-        consent: {type: boolean, description: 'With retries: the receiver has agreed to a retry after a stop payment (R08); needs format version
-            3.'}
+        after_prenote: {type: string, description: The id of an accepted prenote. This payment is dated at least as many banking days after it
+            as the shard's prenote_wait setting says.}
+        hold: {type: boolean, description: 'Accept the payment, but put it on hold until an operator runs ''shardgate transfers release''. A reversal
+            cannot be put on hold.'}
+        corrects: {type: string, description: The id of an earlier payment that got a notification of change (NOC). This payment uses the corrected
+            data from that NOC.}
+        consent: {type: boolean, description: 'For a payment that sets retries: confirms that the receiver has agreed to a new debit after a stop
+            payment (R08). It needs Shardgate''s format version 3.'}
         state: {$ref: '#/components/schemas/PaymentState', description: The state of a payment. `changed` means that it was paid and got a notification
             of change (NOC).}
         status: {$ref: '#/components/schemas/PaymentStatus', description: Whether a payment's money has moved. See reference/statuses.md.}

@@ -267,7 +267,7 @@ static void find_misfits(struct draft *d)
         encode_quarantine(d, misfits, count);
         d->count = 0;
     } else {
-        set_broken(j, "the file is invalid, although no single payment is the cause", d->file.why);
+        set_broken(j, "the file is invalid, and no one payment is the cause", d->file.why);
     }
 }
 

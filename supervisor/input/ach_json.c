@@ -90,7 +90,7 @@ static uint64_t put_number(struct reading *r, const json_t *o, const char *membe
     uint64_t n = 0;
     for (size_t i = 0; i < text.n; i++) {
         if (text.p[i] < '0' || text.p[i] > '9' || text.n > f->size) {
-            fail(r, member, "expected only digits, at most %u", f->size);
+            fail(r, member, "expected only digits, and at most %u of them", f->size);
             return 0;
         }
         n = n * 10 + (uint64_t)(text.p[i] - '0');

@@ -161,19 +161,24 @@ static enum sg_err read_status(const struct fact_reader *r, uint64_t seq, uint64
     return err;
 }
 
-/* A retry is noted with the first debit, also if it follows the return of another retry. */
-static enum sg_err read_next_retry(const struct fact_reader *r, const struct transfer_row *row,
-                                   struct retry_facts *out)
+/* Find what else pays the debt of a retry or correction that came back: a later retry, which is noted with the first debit,
+ * or the original itself, if the bank has accepted a file that it was requeued from. */
+static enum sg_err read_other_attempt(const struct fact_reader *r, const struct transfer_row *row,
+                                      struct retry_facts *out)
 {
     struct state_key key = key_number(TABLE_TRANSFERS, row->seq);
     struct transfer t;
     struct transfer_row first;
     enum sg_err err = store_decoded(r->rows, &key, "transfer", transfer_decode(row->encoded, r->arena, &t));
-    if (err != SG_OK || t.retries.n == 0) {
+    if (err != SG_OK || t.retries.n + t.corrects.n == 0) {
         return err;
     }
-    err = state_transfer_by_id(r->rows, t.retries, r->arena, &first);
-    for (size_t i = 0; err == SG_OK && i < RETRIES_MAX && !payment_is_live(out->status); i++) {
+    struct payment_facts of_first = {.is_former_file_accepted = false};
+    err = state_transfer_by_id(r->rows, transfer_original(&t), r->arena, &first);
+    err = err == SG_OK && first.returned != 0 ? read_former_files(r, &first, &of_first) : err;
+    out->status = of_first.is_former_file_accepted ? PAYMENT_UNKNOWN : out->status;
+    for (size_t i = 0; err == SG_OK && t.retries.n > 0 && i < RETRIES_MAX && !payment_is_live(out->status);
+         i++) {
         err = first.retried_by[i] > row->seq ? read_status(r, first.retried_by[i], 0, out) : SG_OK;
     }
     return ok_if_missing(err);
@@ -194,7 +199,7 @@ enum sg_err facts_of_payment(const struct fact_reader *r, const struct transfer_
         err = read_status(r, row->corrected_by, row->returned_index, &replacement);
     }
     if (err == SG_OK && (row->returned != 0 || row->doubts_count > 0)) {
-        err = read_next_retry(r, row, &replacement);
+        err = read_other_attempt(r, row, &replacement);
     }
     out->reversal = reversal.status;
     out->replacement = replacement.status;
