@@ -144,6 +144,12 @@ static bool is_half_way(const struct inbound_row *f)
     return f->state == INBOUND_FAILED && !f->as_it_is && memcmp(&f->sha256, &none, sizeof none) != 0;
 }
 
+/* Other shards fetch from the same directory, and may not have this file yet. */
+static bool is_left_for_others(const struct duty_env *e, const struct inbound_row *f)
+{
+    return duty_inbound_sharers(e).n > 0 && duty_now_ms(e) < f->begun_ms + INBOUND_SHARED_MS;
+}
+
 /* What the rows say of the file at hand. */
 static void judge(struct inbound_errand *x)
 {
@@ -173,12 +179,9 @@ static void judge(struct inbound_errand *x)
     } else if (!is_known) {
         x->as_it_is = false;
         errand_watch(x);
-    } else if (is_here && duty_inbound_sharers(e).n > 0 &&
-               duty_now_ms(e) < row.begun_ms + INBOUND_SHARED_MS) {
-        errand_next(x); /* Other shards have yet to fetch it. */
-    } else if (is_here || is_early) {
+    } else if ((is_here && !is_left_for_others(e, &row)) || is_early) {
         take_away(x, row.number);
-    } else if (x->as_it_is) {
+    } else if (!is_here && x->as_it_is) {
         errand_fetch(x);
     } else {
         errand_next(x);

@@ -46,7 +46,7 @@ def test_a_submitter_does_not_read_inherited_fields():
         for verb in ("show", "trace"):
             for name, user in (("rv", "ann"), ("next", "ann"), ("rv-ben", "ben")):
                 done = c.run("transfers", verb, A, name, user=user, status=4)
-                check("inherits" in done.stderr and "Goldie" not in done.stdout + done.stderr, f"{verb} {name}: {done}")
+                check("takes its details" in done.stderr and "Goldie" not in done.stdout + done.stderr, f"{verb} {name}: {done}")
             same(c.ask("transfers", verb, A, "rv-own", user="ann")["amount"], own["amount"], "the reversal of her own payment")
         same(c.ask("transfers", "show", A, "rv")["amount"], one["amount"], "what a reader sees")
 

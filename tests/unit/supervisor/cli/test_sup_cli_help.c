@@ -51,7 +51,7 @@ static void shells_get_whole_words(void **state)
     assert_int_equal(cli_run(f, (const char *const[]){"completion", "zsh", NULL}), CLI_DONE);
     assert_non_null(strstr(f->output, " 'list:List shards with their leaders and pending payments'"));
     assert_non_null(strstr(f->output, " 'help:List the commands, or show how to use one'"));
-    assert_non_null(strstr(f->output, " 'unpin:Remove a shard'\\''s pin'"));
+    assert_non_null(strstr(f->output, " 'show:Show a user'\\''s roles and tokens'"));
     assert_int_equal(cli_run(f, (const char *const[]){"completion", "bash", NULL}), CLI_DONE);
     assert_non_null(strstr(f->output, "        shards) words='list show "));
     assert_non_null(strstr(f->output, "        replica) words='list add remove move rebuild distrust' ;;"));

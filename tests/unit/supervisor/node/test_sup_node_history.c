@@ -76,7 +76,7 @@ static void a_silent_leader_times_out_and_misses_the_election(void **state)
     struct node_world *w = serving(0, 0);
     size_t old = node_world_leader(w, ABA_A, 1);
     node_world_set_filter(w, drops_frames_of, &old);
-    node_world_advance(w, 3 * SETTLE_MS);
+    node_world_advance(w, 3ull * SETTLE_MS);
     struct leader_change seen = stored(w, (old + 1) % 3, 0).changes[0];
     assert_int_equal(seen.from, old + 1);
     assert_int_equal(seen.cause, LEADER_TIMEOUT);
@@ -126,7 +126,7 @@ static void the_history_moves_with_its_replica(void **state)
     size_t old = transfer(w);
     size_t count = stored(w, old, 0).count;
     node_check_ok(node_world_verb(w, old, REQUEST_SHARDS_PROMOTE, ABA_A, NULL));
-    node_world_advance(w, 3 * SETTLE_MS);
+    node_world_advance(w, 3ull * SETTLE_MS);
     assert_int_equal(stored(w, old, 1).count, count);
     assert_int_equal(stored(w, old, 1).changes[0].cause, LEADER_OPERATOR);
     assert_int_equal(stored(w, old, 0).count, 0);

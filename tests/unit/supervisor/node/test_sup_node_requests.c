@@ -476,7 +476,8 @@ static void tells_of_slow_turns(void **state)
                     (struct stamp){now.clock_us + 31000, now.cpu_us + 30000});
     r = node_world_verb(w, 0, REQUEST_STATUS, 0, NULL);
     assert_true(node_check_has(r->json, "degraded"));
-    assert_true(node_check_has(r->json, "a writer job on lane 0 used 30 ms of CPU"));
+    assert_true(
+        node_check_has(r->json, "a writer job on lane 0 (a thread that runs shards) used 30 ms of CPU"));
     r = node_world_verb(w, 0, REQUEST_NODES_SHOW, 0, NULL);
     node_check_ok(r);
     assert_true(node_check_has(r->json, "\"what\":\"loop turn\",\"since\":\"start\""));
