@@ -241,8 +241,10 @@ static void a_shard_that_cannot_be_opened_is_counted(void **state)
     node_world_kill(w, 1);
     uint8_t key[9] = {'h'}; /* Term and vote, which nobody else knows. A copy is beside the log. */
     be64_put(key + 1, ABA_A);
+    uint8_t copy[8];
+    be64_put(copy, ABA_A | UINT64_C(1) << 63);
     assert_true(mem_kv_flip_bit(disk, KV_META, span_of(key, sizeof key), 13));
-    assert_true(mem_kv_flip_bit(disk, KV_LOG, span_of(key + 1, 8), 13));
+    assert_true(mem_kv_flip_bit(disk, KV_LOG, span_of(copy, sizeof copy), 13));
     assert_int_equal(node_world_start(w, 1), SG_OK);
     node_world_advance(w, 3000);
     assert_int_equal(atomic_load(&node_world_node(w, 1)->lanes[0].stopped), 1);
@@ -251,7 +253,7 @@ static void a_shard_that_cannot_be_opened_is_counted(void **state)
     node_world_advance(w, 10000);
     assert_int_equal(atomic_load(&node_world_node(w, 1)->lanes[0].stopped), 1);
     assert_true(mem_kv_flip_bit(disk, KV_META, span_of(key, sizeof key), 13));
-    assert_true(mem_kv_flip_bit(disk, KV_LOG, span_of(key + 1, 8), 13));
+    assert_true(mem_kv_flip_bit(disk, KV_LOG, span_of(copy, sizeof copy), 13));
     node_world_advance(w, 20000);
     assert_int_equal(atomic_load(&node_world_node(w, 1)->lanes[0].stopped), 0);
     assert_int_equal(node_world_node(w, 0)->members[1].status.stopped_groups, 0);
