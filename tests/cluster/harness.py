@@ -17,6 +17,7 @@ when the test fails or is interrupted; the kernel ends them if this process
 dies without a chance to.
 """
 
+import contextlib
 import ctypes
 import itertools
 import json
@@ -60,6 +61,19 @@ def check(condition, text):
 def same(found, wanted, what):
     if found != wanted:
         raise Failure(f"{what}: found {found!r}, wanted {wanted!r}")
+
+
+def has_connected(process):
+    """Whether the process has an established TCP connection. The CLI connects when it sends its first request."""
+    sockets = set()
+    for fd in os.listdir(f"/proc/{process.pid}/fd"):
+        with contextlib.suppress(FileNotFoundError):  # It was closed meanwhile.
+            sockets.add(os.readlink(f"/proc/{process.pid}/fd/{fd}"))
+    rows = []
+    for table in filter(os.path.exists, ("/proc/net/tcp", "/proc/net/tcp6")):
+        with open(table, encoding="ascii") as f:
+            rows += [line.split() for line in f]
+    return any(row[3] == "01" and f"socket:[{row[9]}]" in sockets for row in rows)
 
 
 def until(what, probe, limit=LIMIT_S, every=0.02):

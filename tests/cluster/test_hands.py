@@ -9,7 +9,7 @@ import threading
 import time
 
 from bank import Bank
-from harness import A, Cluster, check, main, program, routing_number, same, settings, transfer, until
+from harness import A, Cluster, check, has_connected, main, program, routing_number, same, settings, transfer, until
 
 MANY = 40
 
@@ -37,14 +37,14 @@ def test_interrupted_change_says_what_may_happen():
         c.apply(settings(A))
         left, gone = without_quorum(c)
         closing = start(c, left, "windows", "close", A, "--timeout", "5s")
-        time.sleep(0.5)  # It is under way, and nothing tells when.
+        until("the change is sent", lambda: has_connected(closing))
         closing.send_signal(signal.SIGINT)
         _, said = closing.communicate(timeout=5)
         same(closing.returncode, 5, f"status of an interrupted change: {said}")
         check("interrupted" in said and f"'shardgate windows list {A}'" in said, f"it says: {said}")
         # A read just ends.
         reading = start(c, left, "windows", "list", A)
-        time.sleep(0.3)
+        until("the read is sent", lambda: has_connected(reading))
         reading.send_signal(signal.SIGINT)
         reading.communicate(timeout=5)
         same(reading.returncode, -signal.SIGINT, "status of an interrupted read")

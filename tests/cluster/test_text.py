@@ -7,7 +7,7 @@ import signal
 import subprocess
 
 from bank import Bank
-from harness import A, BIN, Cluster, check, main, program, same, settings, transfer, transfers, until
+from harness import A, BIN, Cluster, check, has_connected, main, program, same, settings, transfer, transfers, until
 from test_http import get
 
 
@@ -46,8 +46,7 @@ def test_suggested_commands_are_quoted():
                 node.pause()
             with subprocess.Popen([program("shardgate"), "transfers", "cancel", "--shard", A, "--connect", leader.client,
                                    "--", evil], stderr=subprocess.PIPE, text=True) as cli:
-                # Ctrl-C gets advice once the CLI handles it and has connected, which starts its second thread.
-                until("the CLI is connected", lambda: len(os.listdir(f"/proc/{cli.pid}/task")) > 1 and handles_interrupt(cli))
+                until("the CLI sends its request", lambda: has_connected(cli), every=0.002)
                 cli.send_signal(signal.SIGINT)
                 said = cli.communicate()[1]
             for node in c.others(leader):
@@ -56,12 +55,6 @@ def test_suggested_commands_are_quoted():
             check(command, f"no advice in: {said}")
             shown = until("the advice works", lambda: bash(c, command[1].replace(" show ", " show -o json ")))
             same(json.loads(shown)["id"], evil, "the payment that the advice names")
-
-
-def handles_interrupt(process):
-    with open(f"/proc/{process.pid}/status", encoding="ascii") as f:
-        masks = [int(line.split()[1], 16) for line in f if line.startswith(("SigCgt", "SigBlk"))]
-    return any(mask >> (signal.SIGINT - 1) & 1 for mask in masks)
 
 
 def test_the_console_offers_only_our_own_commands():
