@@ -72,6 +72,8 @@ enum review_step {
     REVIEW_ANNOUNCE,    /* Items that opened or closed get their events. */
     REVIEW_SETTLE,      /* Files whose effective entry date has come get their events. */
     REVIEW_ACKNOWLEDGE, /* An operator ends an open item. */
+    REVIEW_MARKER, /* The leader found an upload marker that its history lacks. reason: the marker's suffix. */
+    REVIEW_RECOVER, /* The next step of the recovery from such a rollback. */
     REVIEW_STEPS
 };
 

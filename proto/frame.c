@@ -138,6 +138,10 @@ static const struct wire_field formats_fields[] = {
     {5, WIRE_U64, FORMATS_AT(catalog_version), 0, UINT64_MAX},
     {6, WIRE_SPAN, FORMATS_AT(catalog), 0, DIGEST_SIZE},
     {7, WIRE_SPAN, FORMATS_AT(zone), 0, NAME_SIZE_MAX},
+    {8, WIRE_U64, FORMATS_AT(own.run), 0, UINT64_MAX},
+    {9, WIRE_U64, FORMATS_AT(own.tick), 0, INT64_MAX},
+    {10, WIRE_U64, FORMATS_AT(seen.run), 0, UINT64_MAX},
+    {11, WIRE_U64, FORMATS_AT(seen.tick), 0, INT64_MAX},
 };
 
 static bool formats_are_valid(const void *in)

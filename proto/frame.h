@@ -106,13 +106,21 @@ struct message_snapshot_ack {
 
 /* What a node runs and what it goes by, so that people are told of nodes that
  * differ. program empty: the sender knows of no levels, and speaks level 1. */
+/* How far a data directory has been written (supervisor/node/cluster/progress.h). All zeros: unknown. */
+struct disk_position {
+    uint64_t run;  /* Identifies the process that wrote it. */
+    uint64_t tick; /* Grows with its writes, also from one process to the next. */
+};
+
 struct message_formats {
     uint32_t level_min, level_max; /* proto/level.h */
     struct span program;           /* Its version. */
     struct span build;             /* Digest of it; empty: unknown. */
     uint64_t catalog_version;
-    struct span catalog; /* Digest of the catalog's objects at that version; empty: none yet. */
-    struct span zone;    /* Of the sender's file; empty: it says none. */
+    struct span catalog;       /* Digest of the catalog's objects at that version; empty: none yet. */
+    struct span zone;          /* Of the sender's file; empty: it says none. */
+    struct disk_position own;  /* The sender's. Unknown until the sender has checked what the receiver saw. */
+    struct disk_position seen; /* The receiver's, as the sender last heard it. */
 };
 
 enum hello_state { HELLO_FORMING = 1, HELLO_FORMED, HELLO_REFUSED };

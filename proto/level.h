@@ -193,6 +193,9 @@
 /* Journals mark their end, and a replica whose journal lacks that mark compares its log with the other voters'. */
 #define LEVEL_END_MARK 3u
 
+/* Nodes remember how far their peers have written, and uploads leave markers, so that an old copy of a disk is noticed. */
+#define LEVEL_ROLLBACK 3u
+
 /* The first program that speaks a level, "0.2.0"; NULL: not known to this one. */
 const char *level_program(uint32_t level);
 

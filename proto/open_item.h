@@ -21,7 +21,7 @@
     X(NOT_WITHDRAWN, "not_withdrawn",                                                            \
       "in file # that should no longer be sent, but the bank may have the file",                 \
       "files show # --shard @ --members")                                                        \
-    X(RESTORED, "restored", "held since a restore from backup, and possibly paid",               \
+    X(RESTORED, "restored", "held since a restore or rollback, and possibly paid",               \
       "transfers release @ --all --restored --dry-run")                                          \
     X(STOPPED, "stopped", "kept out of files, because sending is no longer allowed",             \
       "transfers list @ --status held")                                                          \
@@ -33,7 +33,9 @@
     X(UNSCREENED, "unscreened", "decided without an answer from the screening service",          \
       "events @ --kind transfer")                                                                \
     X(INBOUND, "inbound", "Inbound file # cannot be processed", "inbound show @ #")              \
-    X(EXCEPTIONS, "exceptions", "in returns or NOCs that need review", "exceptions list @")
+    X(EXCEPTIONS, "exceptions", "in returns or NOCs that need review", "exceptions list @")      \
+    X(ROLLED_BACK, "rolled_back", "held and possibly paid: the shard's data is an old copy",     \
+      "shards release @ --reason TEXT")
 
 #define OPEN_KIND_ENUM(id, name, what, command) OPEN_##id,
 enum open_kind { OPEN_NONE, OPEN_KIND_TABLE(OPEN_KIND_ENUM) OPEN_KINDS };

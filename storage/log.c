@@ -524,6 +524,20 @@ enum sg_err log_unverified_put(struct kv *kv, struct kv_txn *txn, uint64_t group
     return kv_put(kv, txn, KV_META, meta_key(key, 'u', group), span_str(""));
 }
 
+enum sg_err log_unverified_put_all(struct kv *kv, struct kv_txn *txn, size_t *count)
+{
+    struct bytes groups = BYTES_NONE;
+    enum sg_err err = log_groups(kv, txn, &groups);
+    *count = groups.n / sizeof(uint64_t);
+    for (size_t i = 0; err == SG_OK && i < *count; i++) {
+        uint64_t group;
+        memcpy(&group, groups.p + i * sizeof group, sizeof group);
+        err = log_unverified_put(kv, txn, group);
+    }
+    bytes_release(&groups);
+    return err;
+}
+
 enum sg_err log_unverified_del(struct kv *kv, struct kv_txn *txn, uint64_t group)
 {
     uint8_t key[META_KEY_SIZE];

@@ -115,6 +115,8 @@ MUST_USE enum sg_err log_loss_del(struct kv *kv, struct kv_txn *txn, uint64_t gr
 MUST_USE enum sg_err log_unverified_get(struct kv *kv, struct kv_txn *txn, uint64_t group,
                                         bool *is_unverified);
 MUST_USE enum sg_err log_unverified_put(struct kv *kv, struct kv_txn *txn, uint64_t group);
+/* Mark the log of every group in the store, and count them. */
+MUST_USE enum sg_err log_unverified_put_all(struct kv *kv, struct kv_txn *txn, size_t *count);
 MUST_USE enum sg_err log_unverified_del(struct kv *kv, struct kv_txn *txn, uint64_t group);
 /* Remove all entries, damaged ones too. last: the highest index that there may have been
  * (0: none). SG_CORRUPT: a page of the store is damaged; abort the transaction. */

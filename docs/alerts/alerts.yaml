@@ -75,6 +75,13 @@ groups:
           summary: "A restore has held every waiting payment, because the lost cluster may already have sent it. Run: shardgate open-items list"
           amount: *amount
           runbook: docs/runbooks/ShardgateRestored.md
+      - alert: ShardgateRolledBack
+        expr: shardgate_open_item_entries{kind="rolled_back"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A shard's data is older than its last upload, so it uploads nothing. Run: shardgate open-items list"
+          amount: *amount
+          runbook: docs/runbooks/ShardgateRolledBack.md
       - alert: ShardgateStopped
         expr: shardgate_open_item_entries{kind="stopped"} > 0
         labels: {severity: critical}

@@ -110,6 +110,9 @@
 #define PEER_QUEUE_MAX_BYTES (64u << 20)  /* To one node; above it messages are dropped. */
 #define LANE_FRAMES_MAX_BYTES (64u << 20) /* Received for lanes above 0, which have not looked at them. */
 #define NODE_HEARTBEAT_MS 500
+#define NODE_RUNS_KEPT 64 /* A node remembers where this many of its earlier processes stopped writing. */
+#define NODE_HEALED_MS \
+    10000 /* After a rollback, the catalog is current for this long before new replicas are trusted. */
 /* A lane whose writes or turns take so long, look after look for this time, is slow, until it was not for a while. */
 #define SLOW_MS 500
 #define SLOW_FOR_MS 5000
@@ -544,6 +547,8 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define BANK_TRIAL_PAUSE_MAX_MS 30000
 #define UPLOAD_RETRY_MIN_MS 200
 #define UPLOAD_RETRY_MAX_MS 60000
+#define MARKER_TRIES 3 /* Failed listings of the upload markers before a file goes without the comparison. */
+#define MARKERS_FRESH_MS 2000                 /* Files that start within this time of a listing share it. */
 #define UPLOAD_ALERT_TRIES 5                  /* Failures in a row before it needs a person. */
 #define VERIFY_WINDOW_MS (24ll * 3600 * 1000) /* verify_window: step 11. */
 #define VERIFY_LOOK_MS (3600ll * 1000)        /* Step 11 looks again after this. */

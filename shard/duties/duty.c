@@ -238,7 +238,7 @@ void duty_wake_review(struct duty_env *e, enum command_kind kind)
                                                   [COMMAND_FILE_CANCEL] = DUTY_REVIEW,
                                                   [COMMAND_RESOLVE] = DUTY_REVIEW,
                                                   [COMMAND_LEVEL] = DUTY_REVIEW,
-                                                  [COMMAND_RELEASE] = DUTY_REVIEW,
+                                                  [COMMAND_RELEASE] = DUTY_REVIEW | DUTY_RETURNS,
                                                   [COMMAND_RESEND] = DUTY_REVIEW,
                                                   [COMMAND_SCREEN] = DUTY_REVIEW,
                                                   [COMMAND_RETURNS] = DUTY_REVIEW,

@@ -2,6 +2,7 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
+#include "shard/state/holds/rollback.h"
 #include "shard/state/inbound/returns.h"
 
 struct returns_work {
@@ -75,6 +76,14 @@ static void on_applied(void *owner, enum sg_err err, const struct command_result
     }
 }
 
+/* After the last step of a recovery, the shard seals and uploads again. */
+static void on_recovery_step(void *owner, enum sg_err err, const struct command_result *result)
+{
+    struct returns *r = owner;
+    duty_wake(r->env, DUTY_SEALING | DUTY_UPLOADS | DUTY_OVERDUE | DUTY_REVIEW);
+    on_applied(owner, err, result);
+}
+
 static void work_run(struct work *work)
 {
     struct returns_work *w = CONTAINER_OF(work, struct returns_work, work);
@@ -84,6 +93,7 @@ static void work_run(struct work *work)
         read.rows.keys = w->keys;
         w->err = state_requeue_next(&read.rows, &w->command);
         w->err = w->err == SG_NOTFOUND ? state_bulk_next(&read.rows, &w->command) : w->err;
+        w->err = w->err == SG_NOTFOUND ? rollback_next(&read.rows, &w->command) : w->err;
         w->err = w->err == SG_NOTFOUND
                      ? state_returns_next(&read.rows, &w->reading, w->sharers, &w->arena, &w->command)
                      : w->err;
@@ -105,7 +115,7 @@ static void propose(struct returns *r, struct returns_work *w)
     }
     r->commands_count++;
     if (r->is_file_over || r->tries > 0) {
-        duty_propose(r->env, c, on_applied, r);
+        duty_propose(r->env, c, c->kind == COMMAND_REVIEW ? on_recovery_step : on_applied, r);
     } else {
         duty_propose_early(r->env, c, on_applied, r);
     }

@@ -5,6 +5,8 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
+#include "shard/state/holds/rollback.h"
+#include "shard/state/rows/store.h"
 
 /* Work elsewhere, freed when it is back. */
 struct sealing_work {
@@ -378,6 +380,7 @@ static void start(struct sealing *s)
     loop_elsewhere(e->loop, WORKER_FILE, &w->work);
 }
 
+/* After a rollback no window counts, unless one of its files is already being sealed. */
 static enum sg_err open_windows(struct duty_env *e, size_t *count)
 {
     struct duty_read r;
@@ -388,6 +391,14 @@ static enum sg_err open_windows(struct duty_env *e, size_t *count)
     struct arena a = ARENA_INIT;
     struct window_row *rows;
     err = state_windows_open_work(&r.rows, &a, &rows, count);
+    bool is_rolled_back = false;
+    bool has_draft = false;
+    err = err == SG_OK && *count > 0 ? rollback_is_pending(&r.rows, &is_rolled_back) : err;
+    err = err == SG_OK && is_rolled_back ? store_has(&r.rows, key_table(TABLE_DRAFT), &has_draft) : err;
+    if (err == SG_OK && is_rolled_back && !has_draft) {
+        *count = 0;
+        duty_wake(e, DUTY_RETURNS); /* A recovery may have waited for that file. */
+    }
     arena_release(&a);
     duty_read_end(&r);
     return err;

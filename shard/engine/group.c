@@ -30,6 +30,37 @@ void group_damaged(struct group *g, enum sg_err err, const char *why)
     }
 }
 
+/* libraft has no event for this. A request for its vote in the next term ends a leadership or a candidacy, and gets no
+ * vote, because the candidate has no log. */
+static void step_down(struct group *g)
+{
+    char address[24];
+    uint64_t other = group_replica(g, 0);
+    struct raft_message rm = {.type = RAFT_REQUEST_VOTE, .server_id = other, .server_address = address};
+    struct event e = {.raft.type = RAFT_RECEIVE};
+    (void)snprintf(address, sizeof address, "%" PRIu64, other);
+    rm.request_vote = (struct raft_request_vote){
+        .version = 2, .term = g->raft.current_term + 1, .candidate_id = other, .disrupt_leader = true};
+    e.raft.receive.message = &rm;
+    (void)turn_step(g, &e);
+}
+
+void group_unverify(struct group *g)
+{
+    if (!g->stopped) {
+        group_wake(g);
+    }
+    if (!g->stopped && g->raft.state != RAFT_FOLLOWER) {
+        step_down(g);
+    }
+    if (!g->stopped) {
+        CHECK(g->raft.state == RAFT_FOLLOWER);
+        survey_stop(g);
+        survey_open(g);
+        group_later(g);
+    }
+}
+
 bool group_is_idle(const struct group *g)
 {
     return g->jobs_count == 0 && !g->turn.armed;
@@ -271,6 +302,7 @@ void group_status(const struct group *g, struct group_status *out)
         .elections = g->elections,
         .is_rebuilding = g->rebuild.is_on,
         .rebuilds = g->rebuild.count,
+        .is_unverified = g->survey != NULL,
         .snapshots_sent = g->snapshots_sent,
         .snapshots_installed = g->snapshots_installed,
     };

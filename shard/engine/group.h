@@ -46,7 +46,8 @@ struct group_options {
     uint64_t scrub_every_ms;            /* All rows are counted about so often; 0: SCRUB_EVERY_MS. */
     const char *spool_dir;              /* For large snapshots; NULL: memory only. */
     _Atomic uint32_t *snapshot_senders; /* Running on this node, of all lanes; <= SNAPSHOT_SENDERS_MAX. */
-    struct rows_memory *memory;         /* Of the lane, for as long as its writer; NULL: none. */
+    _Atomic bool *has_written;   /* Set whenever a term, a vote or entries are stored; NULL: nobody asks. */
+    struct rows_memory *memory;  /* Of the lane, for as long as its writer; NULL: none. */
     struct dormitory *dormitory; /* Of the lane, for as long as the group runs; NULL: it never sleeps. */
     bool is_acted_on;            /* Each replica acts on what is applied: it is committed at once. */
     struct group_stored *stored; /* Read before, on another thread; NULL: group_open() reads it. */
@@ -341,6 +342,7 @@ struct group_status {
     uint64_t confirmed_index; /* Of a leader: a majority has its rows up to here (I-17). */
     bool is_rebuilding;       /* This replica's rows are wrong: see why. The leader's are on their way. */
     uint64_t rebuilds;        /* Done since it was opened. */
+    bool is_unverified;       /* Its log is being compared with the other voters' (survey.c). */
     bool is_undecided;        /* Of a leader: replicas differ, and no majority says who is right. */
     bool has_counted;         /* Then: its own rows are right by their count. */
 };
@@ -371,6 +373,10 @@ void group_damaged(struct group *g, enum sg_err err, const char *why);
  * replica. SG_UNAVAILABLE: it is not heard, or nobody else is who has rows to give. Unless
  * SG_OK nothing happened. */
 MUST_USE enum sg_err group_distrust(struct group *g, uint64_t node, const char *reason);
+
+/* The node may have lost entries, terms and votes that it acknowledged. Step down, and verify the log against the other
+ * voters' (survey.c). The caller stores the mark (log_unverified_put()). */
+void group_unverify(struct group *g);
 
 /* Stop timers and take no more events; proposals end with SG_STOPPED. */
 void group_stop(struct group *g);

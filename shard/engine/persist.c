@@ -1,5 +1,7 @@
 /* What must be durable before others may rely on it: term, vote, entries. The
  * steps of a turn gather in one job, so that it is written with one flush. */
+#include <stdatomic.h>
+
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
 #include "shard/engine/engine.h"
@@ -224,6 +226,9 @@ void persist_submit(struct group *g)
 {
     struct persist_job *job = g->writes;
     g->writes = NULL;
+    if (g->o.has_written != NULL) {
+        atomic_store_explicit(g->o.has_written, true, memory_order_relaxed);
+    }
     group_job_submit(g, &job->base, job->base.job.size_bytes + ENTRY_OVERHEAD_BYTES);
 }
 

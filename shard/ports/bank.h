@@ -96,6 +96,7 @@ struct bank_request {
     /* RENAME: what stands under the new name goes in the same step, instead of BANK_EXISTS; still
      * BANK_EXISTS where that takes two, for the first could remove what another leader delivered. */
     bool replaces;
+    bool is_optional;     /* Uploads go on without it, so its failure says nothing against the endpoint. */
     bool is_audit_copy;   /* The endpoint stands for the node's audit_dir, so errors name that setting. */
     int64_t upload_by_ms; /* Wall clock: when what it is about should be at the bank; 0: no such time. */
     /* RENAME, WRITE: after this time of the loop's monotonic clock nothing is sent any more

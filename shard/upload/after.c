@@ -111,6 +111,10 @@ static void skip_cleaned(struct upload *u)
 
 static void clean_enter(struct upload *u)
 {
+    if (upload_may_prune(u)) {
+        upload_move(u, UPLOAD_PRUNE);
+        return;
+    }
     enum sg_err err = u->garbage == NULL ? find_garbage(u) : SG_OK;
     skip_cleaned(u);
     bool is_done = err == SG_OK && u->garbage_at == u->garbage_count;

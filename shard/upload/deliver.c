@@ -65,7 +65,7 @@ static void look_staged_answered(struct upload *u, const struct bank_request *r)
     } else if (u->is_final_there && !is_replaced) {
         upload_is_in_the_way(u);
     } else if (!upload_choose_push(u)) {
-        upload_move(u, UPLOAD_RENAME);
+        upload_mark_first(u);
     }
 }
 

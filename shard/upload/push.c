@@ -47,7 +47,7 @@ static void pushing_applied(struct upload *u, const struct command_result *resul
     FAULT_POINT("upload.pushing");
     u->may_push = true;
     u->push_until_ms = loop_now_ms(u->uploads->env->loop) + (uint64_t)u->settings->s.endpoint.settle_ms;
-    upload_move(u, u->promise == BANK_CLASS_DIRECT ? UPLOAD_WRITE : UPLOAD_RENAME);
+    upload_mark_first(u);
 }
 
 struct bank_request *upload_push(struct upload *u, enum bank_op op, const char *suffix)

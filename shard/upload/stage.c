@@ -38,8 +38,10 @@ static void choose(struct upload *u, const struct file_row *f, bool is_held)
         upload_move(u, UPLOAD_ENDED);
     } else if (u->attempt != 0 && u->is_pushed && !u->cancel) {
         upload_move(u, u->promise == BANK_CLASS_DIRECT ? UPLOAD_LOOK_PUSHED : UPLOAD_SYNC); /* Only looks. */
+    } else if (u->attempt != 0 && u->cancel) {
+        upload_move(u, UPLOAD_RENAME);
     } else if (u->attempt != 0) {
-        upload_move(u, u->cancel ? UPLOAD_RENAME : UPLOAD_LOOK_FINAL); /* The same T, whoever staged it. */
+        upload_compare_first(u); /* The same T, whoever staged it. */
     } else {
         upload_move(u, UPLOAD_PROBE);
     }
@@ -140,7 +142,7 @@ static void start_enter(struct upload *u)
 static void probe_enter(struct upload *u)
 {
     if (u->file != 0) {
-        upload_move(u, UPLOAD_REBUILD); /* Picked only once the endpoint is probed. */
+        upload_compare_first(u); /* Picked only once the endpoint is probed. */
         return;
     }
     struct duty_env *e = u->uploads->env;

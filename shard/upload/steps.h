@@ -35,6 +35,16 @@ extern const struct upload_step_ops upload_clean_ops;
 extern const struct upload_step_ops upload_verify_ops;
 extern const struct upload_step_ops upload_verified_ops;
 extern const struct upload_step_ops upload_ended_ops;
+extern const struct upload_step_ops upload_compare_ops;
+extern const struct upload_step_ops upload_mark_ops;
+extern const struct upload_step_ops upload_prune_ops;
+
+/* Move on to rebuild, or with a staged copy to look_final. Compare the markers first, if that is due (marker.c). */
+void upload_compare_first(struct upload *u);
+/* Move on to the rename or write that delivers the file. Create its marker first, if it needs one. */
+void upload_mark_first(struct upload *u);
+/* Return whether this file's marker has made older ones unnecessary. */
+bool upload_may_prune(const struct upload *u);
 
 /* Its one push: the request, as PUSHING has allowed it. The right is gone with it. */
 struct bank_request *upload_push(struct upload *u, enum bank_op op, const char *suffix);

@@ -7,8 +7,9 @@ CHECK_STATIC(UPLOAD_STEPS <= 32, "upload_next[] holds 32 bits");
 /* Which steps may follow which. A look at the rows (start) may follow any. */
 static const uint32_t upload_next[UPLOAD_STEPS] = {
     [UPLOAD_START] = BIT(UPLOAD_PROBE) | BIT(UPLOAD_LOOK_FINAL) | BIT(UPLOAD_RENAME) | BIT(UPLOAD_CLEAN) |
-                     BIT(UPLOAD_ENDED) | BIT(UPLOAD_SYNC) | BIT(UPLOAD_LOOK_PUSHED),
-    [UPLOAD_PROBE] = BIT(UPLOAD_REBUILD) | BIT(UPLOAD_ENDED),
+                     BIT(UPLOAD_ENDED) | BIT(UPLOAD_SYNC) | BIT(UPLOAD_LOOK_PUSHED) | BIT(UPLOAD_COMPARE),
+    [UPLOAD_PROBE] = BIT(UPLOAD_REBUILD) | BIT(UPLOAD_ENDED) | BIT(UPLOAD_COMPARE),
+    [UPLOAD_COMPARE] = BIT(UPLOAD_REBUILD) | BIT(UPLOAD_LOOK_FINAL),
     [UPLOAD_REBUILD] = BIT(UPLOAD_CLAIM) | BIT(UPLOAD_WRITE) | BIT(UPLOAD_ENCRYPT),
     [UPLOAD_ENCRYPT] = BIT(UPLOAD_KEEP),
     [UPLOAD_KEEP] = BIT(UPLOAD_KEEP), /* Then it begins anew, with what is in the log. */
@@ -18,8 +19,9 @@ static const uint32_t upload_next[UPLOAD_STEPS] = {
     [UPLOAD_RECORD] = BIT(UPLOAD_LOOK_FINAL), /* Only with STAGED applied. */
     [UPLOAD_LOOK_FINAL] = BIT(UPLOAD_LOOK_STAGED) | BIT(UPLOAD_PUSHING) | BIT(UPLOAD_HOLD),
     [UPLOAD_LOOK_STAGED] = BIT(UPLOAD_RENAME) | BIT(UPLOAD_SYNC) | BIT(UPLOAD_HOLD) | BIT(UPLOAD_LOOK_FINAL) |
-                           BIT(UPLOAD_PUSHING) | BIT(UPLOAD_ABANDONED),
-    [UPLOAD_PUSHING] = BIT(UPLOAD_RENAME) | BIT(UPLOAD_WRITE),
+                           BIT(UPLOAD_PUSHING) | BIT(UPLOAD_ABANDONED) | BIT(UPLOAD_MARK),
+    [UPLOAD_PUSHING] = BIT(UPLOAD_RENAME) | BIT(UPLOAD_WRITE) | BIT(UPLOAD_MARK),
+    [UPLOAD_MARK] = BIT(UPLOAD_RENAME) | BIT(UPLOAD_WRITE),
     [UPLOAD_RENAME] = BIT(UPLOAD_SYNC), /* Whatever the answer. */
     [UPLOAD_WRITE] = BIT(UPLOAD_UPLOADED) | BIT(UPLOAD_LOOK_PUSHED),
     [UPLOAD_SYNC] = BIT(UPLOAD_CHECK_STAGED),
@@ -32,7 +34,8 @@ static const uint32_t upload_next[UPLOAD_STEPS] = {
     [UPLOAD_UPLOADED] = 0,
     [UPLOAD_ABANDONED] = 0,
     [UPLOAD_HOLD] = 0,
-    [UPLOAD_CLEAN] = BIT(UPLOAD_CLEAN) | BIT(UPLOAD_VERIFY) | BIT(UPLOAD_VERIFIED),
+    [UPLOAD_CLEAN] = BIT(UPLOAD_CLEAN) | BIT(UPLOAD_VERIFY) | BIT(UPLOAD_VERIFIED) | BIT(UPLOAD_PRUNE),
+    [UPLOAD_PRUNE] = BIT(UPLOAD_CLEAN),
     [UPLOAD_VERIFY] = BIT(UPLOAD_CLEAN),
     [UPLOAD_VERIFIED] = 0,
     [UPLOAD_ENDED] = 0,
@@ -41,6 +44,7 @@ static const uint32_t upload_next[UPLOAD_STEPS] = {
 static const char *const step_names[UPLOAD_STEPS] = {
     [UPLOAD_START] = "start",
     [UPLOAD_PROBE] = "probe",
+    [UPLOAD_COMPARE] = "compare",
     [UPLOAD_REBUILD] = "rebuild",
     [UPLOAD_ENCRYPT] = "encrypt",
     [UPLOAD_KEEP] = "keep",
@@ -51,6 +55,7 @@ static const char *const step_names[UPLOAD_STEPS] = {
     [UPLOAD_LOOK_FINAL] = "look_final",
     [UPLOAD_LOOK_STAGED] = "look_staged",
     [UPLOAD_PUSHING] = "pushing",
+    [UPLOAD_MARK] = "mark",
     [UPLOAD_RENAME] = "rename",
     [UPLOAD_WRITE] = "write",
     [UPLOAD_SYNC] = "sync",
@@ -63,6 +68,7 @@ static const char *const step_names[UPLOAD_STEPS] = {
     [UPLOAD_ABANDONED] = "abandoned",
     [UPLOAD_HOLD] = "hold",
     [UPLOAD_CLEAN] = "clean",
+    [UPLOAD_PRUNE] = "prune",
     [UPLOAD_VERIFY] = "verify",
     [UPLOAD_VERIFIED] = "verified",
     [UPLOAD_ENDED] = "ended",

@@ -319,6 +319,7 @@ static void bank_done(struct bank_request *r)
     duty_settings_unref(c->settings);
     bytes_release(&c->data);
     bytes_release(&r->content);
+    mem_free(r->names);
     mem_free(c);
     if (wanted) {
         proceed(us);
@@ -414,7 +415,9 @@ static void on_applied(void *owner, enum sg_err err, const struct command_result
 void upload_commit(struct upload *u, struct command *c)
 {
     begin(u);
-    c->file.file = u->file;
+    if (c->kind != COMMAND_REVIEW) {
+        c->file.file = u->file;
+    }
     duty_propose(u->uploads->env, c, on_applied, u);
 }
 

@@ -16,6 +16,7 @@
  *                    look_pushed -> finish, or hold
  *   of class direct: claim -> look_final -> pushing -> write -> uploaded, or look_pushed -> hold
  *   uploaded or abandoned -> clean -> verify -11-> clean -> verified -> ended
+ *   with markers (marker.c): compare before rebuild or look_final, mark before rename or write, prune within clean
  *
  * Before STAGED is applied every doubt leads to a new CLAIM and a new name;
  * after it, every doubt leads to looking again: the staged copy T is the one
@@ -35,6 +36,7 @@
 enum upload_step {
     UPLOAD_START,
     UPLOAD_PROBE,
+    UPLOAD_COMPARE,
     UPLOAD_REBUILD,
     UPLOAD_ENCRYPT,
     UPLOAD_KEEP,
@@ -45,6 +47,7 @@ enum upload_step {
     UPLOAD_LOOK_FINAL,
     UPLOAD_LOOK_STAGED,
     UPLOAD_PUSHING,
+    UPLOAD_MARK,
     UPLOAD_RENAME,
     UPLOAD_WRITE,
     UPLOAD_SYNC,
@@ -57,6 +60,7 @@ enum upload_step {
     UPLOAD_ABANDONED,
     UPLOAD_HOLD,
     UPLOAD_CLEAN,
+    UPLOAD_PRUNE,
     UPLOAD_VERIFY,
     UPLOAD_VERIFIED,
     UPLOAD_ENDED,
@@ -65,6 +69,15 @@ enum upload_step {
 const char *upload_step_name(enum upload_step s);
 /* A look at the rows (start) is allowed from anywhere. */
 bool upload_may_follow(enum upload_step from, enum upload_step to);
+
+/* The last listing of the shard's markers in one staging directory (marker.c). */
+struct upload_markers {
+    bool is_listed;        /* It succeeded, and found no marker of another history. */
+    bool is_full;          /* There are so many that no more are made. */
+    uint64_t listed_ms;    /* Monotonic. */
+    uint64_t listed_index; /* Applied by then. */
+    struct bytes known;    /* struct upload_marker: those that a newer marker makes unnecessary. */
+};
 
 /* One way to the bank: a stream's, or that of a shard without streams. */
 struct upload_way {
@@ -76,6 +89,7 @@ struct upload_way {
     enum bank_class found;                 /* What it promises; UNKNOWN: not tried yet in this term. */
     enum bank_class logged;                /* As the log has it. */
     uint64_t key_told_ms; /* Monotonic: when people were told that a key ends; 0: not in this term. */
+    struct upload_markers markers;
 };
 
 /* One file at work; file 0 stands for probing the endpoint. */
@@ -121,11 +135,13 @@ struct upload {
     uint64_t room_bytes; /* of it, among those of the node, */
     uint64_t part_bytes; /* and of its bank's part: */
     _Atomic uint64_t *part;
-    uint64_t kept_index;   /* keep: of the first piece; 0: it is the next. */
-    uint64_t kept_bytes;   /* How much is in the log, */
-    uint64_t kept_version; /* and the settings whose keys it is for. */
-    bool is_final_there;   /* look_final saw F. */
-    bool were_both_there;  /* And look_staged saw T, then. */
+    uint64_t kept_index;     /* keep: of the first piece; 0: it is the next. */
+    uint64_t kept_bytes;     /* How much is in the log, */
+    uint64_t kept_version;   /* and the settings whose keys it is for. */
+    bool is_final_there;     /* look_final saw F. */
+    bool were_both_there;    /* And look_staged saw T, then. */
+    uint64_t marked_attempt; /* Whose marker this leader has made; 0: none. */
+    uint32_t marker_tries;   /* Failures of the current step about markers. */
     /* Classes hold and direct (push.c): */
     bool may_push;               /* PUSHING was applied for this leader, which has not sent the push yet. */
     uint64_t push_until_ms;      /* Monotonic: its right ends; 0: never. */

@@ -78,6 +78,7 @@ void upload_ways_forget(struct uploads *us)
 {
     while (us->ways != NULL) {
         struct upload_way *next = us->ways->next;
+        bytes_release(&us->ways->markers.known);
         mem_free(us->ways);
         us->ways = next;
     }

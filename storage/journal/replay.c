@@ -117,17 +117,11 @@ enum sg_err replay_into(struct kv *kv, struct kv_txn *txn, struct disk *disk, ui
 /* Nobody knows which groups the lost records were of. */
 static enum sg_err mark_logs_unverified(struct kv *kv, struct kv_txn *txn)
 {
-    struct bytes groups = BYTES_NONE;
-    enum sg_err err = log_groups(kv, txn, &groups);
-    for (size_t i = 0; err == SG_OK && i < groups.n; i += sizeof(uint64_t)) {
-        uint64_t group;
-        memcpy(&group, groups.p + i, sizeof group);
-        err = log_unverified_put(kv, txn, group);
-    }
+    size_t count = 0;
+    enum sg_err err = log_unverified_put_all(kv, txn, &count);
     if (err == SG_OK) {
-        LOG(JOURNAL_INCOMPLETE, NULL, "store=%s groups=%zu", kv->name, groups.n / sizeof(uint64_t));
+        LOG(JOURNAL_INCOMPLETE, NULL, "store=%s groups=%zu", kv->name, count);
     }
-    bytes_release(&groups);
     return err;
 }
 

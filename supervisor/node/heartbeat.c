@@ -30,6 +30,7 @@ static void tell(struct node *n, uint64_t to)
     for (uint64_t id = node_after(n, 0); id != 0; id = node_after(n, id)) {
         clock_echo(&n->clocks, id - 1, &m.node_status.clock, now_ms);
         if (id != n->self->id && (to == 0 || to == id)) {
+            progress_tell(n, id, &m.node_status.formats);
             transport_send(&n->lanes[0].transport, id, &m);
         }
     }

@@ -124,6 +124,7 @@ void node_free(struct node *n)
     catalog_model_free(n->model);
     keyring_free(n->keys);
     bytes_release(&n->turns_told);
+    bytes_release(&n->progress.writing);
     arena_release(&n->frame_arena);
     mem_free(n);
 }

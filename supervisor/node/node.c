@@ -81,7 +81,7 @@ static bool lane_is_done(void *impl, const struct lane *l)
 {
     const struct node *n = impl;
     return !atomic_load(&n->relocation.is_on) &&
-           (l->number != 0 || (n->calls_count == 0 && n->rehearsals_count == 0));
+           (l->number != 0 || (n->calls_count == 0 && n->rehearsals_count == 0 && progress_is_idle(n)));
 }
 
 static bool lane_is_home(void *impl, const struct lane *l, uint64_t group)
@@ -159,6 +159,10 @@ enum sg_err node_new(const struct node_options *options, struct node **out, char
     n->state = NODE_FORMING;
     n->started_wall_ms = (uint64_t)loop_wall_ms(options->lanes[0].loop);
     err = identity_load(n, why, why_size);
+    if (err == SG_OK) {
+        (void)snprintf(why, why_size, "cannot read the store of lane 0 (lane-0 in data_dir). Check the disk");
+        err = progress_load(n);
+    }
     if (err != SG_OK) {
         goto err_after_alloc;
     }
@@ -210,6 +214,7 @@ static void heartbeat_run(struct task *t)
         steer_count(n);
         relocate_tick(n);
         rehearse_tick(n);
+        progress_tick(n);
     }
     loop_after(n->lanes[0].loop, &n->heartbeat, NODE_HEARTBEAT_MS);
 }
@@ -257,6 +262,7 @@ static struct lane *message_lane(struct node *n, uint64_t from, const struct mes
 {
     switch (m->kind) {
     case MESSAGE_NODE_STATUS:
+        progress_hear(n, from, &m->node_status.formats);
         members_status(n, from, &m->node_status);
         return NULL;
     case MESSAGE_FORWARD:
@@ -384,6 +390,11 @@ static bool frame_is_ours(const struct node *n, const struct frame *f)
            f->from != n->self->id && node_founder(n, f->from) != NULL;
 }
 
+static bool is_of_node(const struct message *m)
+{
+    return m->kind == MESSAGE_NODE_STATUS || m->kind == MESSAGE_FORWARD || m->kind == MESSAGE_FORWARD_REPLY;
+}
+
 /* Carries out what is for lane 0 or the node; notes which other lanes are wanted. */
 static bool frame_dispatch(struct node *n, const struct frame *f, bool *wanted, bool *proved)
 {
@@ -394,7 +405,10 @@ static bool frame_dispatch(struct node *n, const struct frame *f, bool *wanted, 
         struct lane *l;
         /* A HELLO may be what makes us admit the messages behind it. */
         if (m->kind == MESSAGE_HELLO) {
-            *proved = forming_hello(n, f, &m->hello) || *proved;
+            if (forming_hello(n, f, &m->hello)) {
+                *proved = true;
+                progress_hear(n, f->from, &m->hello.formats);
+            }
             continue;
         }
         if (!forming_admits(n, f)) {
@@ -402,6 +416,9 @@ static bool frame_dispatch(struct node *n, const struct frame *f, bool *wanted, 
         }
         *proved = true;
         n->members[f->from - 1].heard_ms = now;
+        if (!progress_admits(n, f->from) && !is_of_node(m)) {
+            continue;
+        }
         l = message_lane(n, f->from, m);
         for (size_t lane = 1; m->kind == MESSAGE_BEAT && lane < n->options.lanes_count; lane++) {
             any = wanted[lane] = true;
@@ -436,7 +453,7 @@ uint64_t node_frame(struct node *n, uint64_t from, struct bytes *bytes)
         goto out;
     }
     n->frames_count++;
-    if (frame_dispatch(n, &f, wanted, &proved)) {
+    if (frame_dispatch(n, &f, wanted, &proved) && progress_admits(n, f.from)) {
         frame_share(n, bytes, wanted);
     }
 out:

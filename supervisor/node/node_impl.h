@@ -10,6 +10,7 @@
 #include "supervisor/node/cluster/known.h"
 #include "supervisor/node/lane/lane.h"
 #include "supervisor/node/cluster/members.h"
+#include "supervisor/node/cluster/progress.h"
 #include "supervisor/node/node.h"
 #include "supervisor/node/control/placing.h"
 #include "supervisor/node/cluster/reach.h"
@@ -31,6 +32,7 @@ struct node {
     const struct founder *self; /* That. */
     enum node_state state;
     struct identity identity;
+    struct progress progress;
     bool formed;
     void (*on_formed)(struct node *n); /* Called once, when formed becomes true in this process. */
     uint64_t started_wall_ms;

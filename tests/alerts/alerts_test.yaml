@@ -72,6 +72,13 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="ShardgateRestored",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
       - {expr: 'count(ALERTS{alertname="ShardgateRestored",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
+  - name: ShardgateRolledBack
+    interval: 1m
+    input_series:
+      - {series: 'shardgate_open_item_entries{instance="n1",kind="rolled_back"}', values: '0x4 2x5'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="ShardgateRolledBack",alertstate="firing"}) or vector(0)', eval_time: 4m, exp_samples: [{value: 0}]}
+      - {expr: 'count(ALERTS{alertname="ShardgateRolledBack",alertstate="firing"}) or vector(0)', eval_time: 5m, exp_samples: [{value: 1}]}
   - name: ShardgateStopped
     interval: 1m
     input_series:

@@ -16,6 +16,7 @@ from bank import Bank
 from harness import ROOT, Cluster, check, main, same, settings, transfer, transfers, until
 from returned import returned
 from test_keys import encrypted, wait_key
+from test_reverted import revert_all, snapshot_all
 
 A, TEST = "231380104", "091000019"
 PAYMENT = "acme-2026-0018"
@@ -369,6 +370,20 @@ def test_disaster_recovery():
         start_from(o, "recover apply")
         o.follow("Restored")
         o.wait_items()
+
+
+def test_all_disks_are_reverted():
+    with shard() as (o, bank):
+        snapshot_all(o.c)
+        o.close()
+        revert_all(o.c)
+        o.close("sealed")
+        o.wait_items("rolled_back")
+        o.run("RolledBack", "shards release")
+        o.wait_items("restored")
+        o.follow("RolledBack")
+        o.wait_items()
+        same(paid(bank), 3, "entries at the bank")
 
 
 def test_one_shard_is_restored():

@@ -151,6 +151,9 @@ void fire_start(struct sim *s)
     CHECK(!s->plan.keys);
     s->fire = mem_zalloc(1, sizeof *s->fire);
     s->fire->backup = -1;
+    if (s->plan.reverts_all) {
+        return; /* It needs no backup. */
+    }
     s->fire->picky_us = s->now_us + storm_us * 3 / 4;
     (void)sim_at(s, NULL, storm_us / 4 + sim_below(s, storm_us / 4), take, s);
 }

@@ -106,6 +106,8 @@ static const struct key keys[] = {
     KEY(standbys, KEY_UNSIGNED),
     KEY(burns, KEY_BOOL),
     KEY(restores, KEY_BOOL),
+    KEY(reverts_all, KEY_BOOL),
+    KEY(revert_every_ms, KEY_U64),
     KEY(nodes_every_ms, KEY_U64),
     KEY(kill_elected, KEY_U32),
     KEY(forge, KEY_U32),

@@ -80,6 +80,8 @@ struct sim_plan {
     unsigned standbys;         /* So many of these are on another site, where nobody votes. */
     bool burns;                /* In the end all machines are lost, and a backup of the storm comes back. */
     bool restores;             /* The same, but of one shard alone, while the cluster runs. */
+    bool reverts_all;          /* With burns: instead, all machines go back to a snapshot (revert.c). */
+    uint64_t revert_every_ms;  /* One machine does; only of scenarios. */
     uint64_t nodes_every_ms;   /* One of them does, or a replica moves. */
     uint32_t kill_elected;     /* A node dies at the moment it is elected. */
     uint32_t late;             /* A frame comes once more, long after. */

@@ -16,6 +16,7 @@
 #include "tests/sim/rejected.h"
 #include "tests/sim/restore.h"
 #include "tests/sim/returned.h"
+#include "tests/sim/revert.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/lanes.h"
 #include "tests/sim/steer.h"
@@ -273,6 +274,38 @@ static void burn(struct sim *s)
     wait_for_banks(s, fire_is_over);
 }
 
+/* All machines go back to a snapshot, and more payments come before anybody notices. */
+static void revert(struct sim *s)
+{
+    fire_pay(s);
+    wait_for(s, everybody_answered);
+    close_all(s);
+    fire_pay(s);
+    revert_copy_all(s);
+    wait_for(s, everybody_answered);
+    fire_pay(s);
+    wait_for(s, everybody_answered);
+    close_all(s);
+    wait_for(s, everybody_answered);
+    wait_for_banks(s, rows_all_out);
+    revert_all(s);
+    fire_pay(s);
+    wait_for(s, everybody_answered);
+    close_all(s);
+    wait_for(s, everybody_answered);
+    sim_run_until(s, s->now_us + UNASKED_US);
+    revert_release(s);
+    wait_for(s, everybody_answered);
+    wait_for(s, revert_is_recovered);
+    close_all(s);
+    sim_run_until(s, s->now_us + AFTER_US);
+    fire_ask(s);
+    wait_for(s, everybody_answered);
+    close_all(s);
+    wait_for(s, everybody_answered);
+    wait_for_banks(s, fire_is_over);
+}
+
 static void begin(struct sim *s)
 {
     s->wall_start_ms = 1000 * beginnings_s[sim_below(s, sizeof beginnings_s / sizeof beginnings_s[0])];
@@ -301,6 +334,7 @@ static void begin(struct sim *s)
     operations_start(s);
     keys_start(s);
     fire_start(s);
+    revert_start(s);
     sim_retention_start(s);
     (void)sim_at(s, NULL, LOOK_US, look_at_rows, s);
     (void)sim_at(s, NULL, QUEUES_US, look_at_queues, s);
@@ -367,7 +401,9 @@ void sim_run(struct sim *s, const struct sim_plan *plan, bool verbose)
     if (sim_hooks == NULL) {
         restart_all(s);
     }
-    if (s->plan.burns) {
+    if (s->plan.reverts_all) {
+        revert(s);
+    } else if (s->plan.burns) {
         burn(s);
     }
     s->stats.commits = check_commits(s);

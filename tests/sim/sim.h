@@ -576,6 +576,7 @@ struct sim {
     bool calm;
     bool burnt;                        /* Another cluster goes on with a backup: its logs are others. */
     struct restoring *restoring;       /* restore.c */
+    struct reverts *reverts;           /* revert.c */
     uint64_t exported[SIM_SHARDS_MAX]; /* Up to this file archives have all of a shard (retention.c). */
     bool verbose;
     struct sim_host *wrong_clock; /* Whose clock is the one that is far off; NULL: nobody's yet. */

@@ -435,6 +435,7 @@ static const char *invariant_words(const char *number)
         {"I-48", "a payment's status says whether its money has moved"},
         {"I-49", "no leader delivers a file that is taken for delivery by hand"},
         {"I-50", "a rejected or pended payment stands in an open item"},
+        {"I-57", "a shard that was reverted behind an upload marker holds its files, and says so"},
         {"I-40", "a payment leaves a file only if its bank has not taken it"},
         {"I-45", "a payment keeps the trace of its own request"},
         {"I-39", "no two voters of a shard stand in one zone while there are enough"},

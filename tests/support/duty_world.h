@@ -161,7 +161,7 @@ void world_power_loss(struct world *w);
 void world_take(struct world *w);
 /* Renames that wait for their second step do it now. */
 void world_end_halves(struct world *w);
-/* Names in staging with this suffix. */
+/* Names in staging with this suffix. "": all but the upload markers, which are meant to stay. */
 size_t world_staged(struct world *w, const char *suffix);
 
 /* Are fault points and planted bugs compiled in? Tests that need them skip() otherwise. */

@@ -92,7 +92,8 @@ size_t world_staged(struct world *w, const char *suffix)
     size_t count = 0;
     for (size_t i = 0; i < WORLD_FILES_MAX; i++) {
         bool is_staging = w->files[i].place == BANK_STAGING || w->files[i].place == WORLD_STAGING_2;
-        count += is_staging && has_suffix(w->files[i].name, suffix);
+        bool is_left_out = suffix[0] == '\0' && has_suffix(w->files[i].name, ".mark");
+        count += is_staging && !is_left_out && has_suffix(w->files[i].name, suffix);
     }
     return count;
 }
@@ -192,6 +193,10 @@ void world_power_loss(struct world *w)
 {
     struct world_file *f = w->is_unsynced ? world_find(w, w->unsynced_place, w->unsynced_to) : NULL;
     if (f != NULL) {
+        struct world_file *newer = world_find(w, BANK_STAGING, w->unsynced_from); /* Only by a planted bug. */
+        if (newer != NULL) {
+            remove_file(newer);
+        }
         world_move(w, f, BANK_STAGING, w->unsynced_from);
     }
     w->is_unsynced = false;

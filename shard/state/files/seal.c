@@ -6,6 +6,7 @@
 #include "shard/ach/build/order.h"
 #include "shard/ach/rules/stream.h"
 #include "shard/state/families.h"
+#include "shard/state/holds/rollback.h"
 #include "shard/state/files/member.h"
 #include "shard/state/files/partner.h"
 #include "shard/state/files/former.h"
@@ -575,6 +576,11 @@ enum sg_err apply_seal(struct apply *a)
     if (err == SG_NOTFOUND) {
         return apply_refuse(a, SG_CONFLICT, "cannot seal the file: window %s was not closed",
                             apply_window_text(a, &s.seal->window));
+    }
+    bool is_rolled_back = false;
+    err = err == SG_OK ? rollback_is_pending(a->rows, &is_rolled_back) : err;
+    if (err == SG_OK && is_rolled_back) {
+        return apply_refuse(a, SG_CONFLICT, "cannot seal the file: the shard's data was rolled back");
     }
     if (err == SG_OK) {
         err = seal_judge_draft(a, &s);

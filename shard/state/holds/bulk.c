@@ -2,6 +2,7 @@
  * progress, so that any leader finishes it. */
 #include "shard/state/families.h"
 #include "shard/state/holds/restored.h"
+#include "shard/state/holds/rollback.h"
 #include "shard/state/rows/counters.h"
 #include "shard/state/rows/store.h"
 #include "shard/state/transfers/decide.h"
@@ -120,6 +121,15 @@ enum sg_err apply_bulk(struct apply *a)
     }
     if (!b.is_done) {
         return apply_refuse(a, SG_CONFLICT, "another bulk command is still running. Try again in a moment");
+    }
+    bool is_rolled_back = false;
+    err = rollback_is_pending(a->rows, &is_rolled_back);
+    if (err != SG_OK || is_rolled_back) {
+        return err != SG_OK
+                   ? err
+                   : apply_refuse(a, SG_CONFLICT,
+                                  "the shard's data was rolled back, and its payments are not all on hold "
+                                  "yet. Run 'shardgate shards release ABA' once, and try again in a moment");
     }
     const char *why = NULL;
     err = filter_check(a->rows, filter_of(c), a->arena, &why);

@@ -8,6 +8,7 @@
 #include "shard/ach/rules/stream.h"
 #include "shard/state/families.h"
 #include "shard/state/files/push.h"
+#include "shard/state/holds/rollback.h"
 #include "shard/state/rows/attempts.h"
 
 /* --- Rows ------------------------------------------------------------------------------- */
@@ -301,7 +302,8 @@ enum sg_err state_file_is_held(struct rows *r, const struct file_row *f, bool *h
     size_t count = 0;
     bool stands = false;
     *held = false;
-    enum sg_err err = state_holds(r, &a, &holds, &count);
+    enum sg_err err = rollback_is_pending(r, &stands);
+    err = err == SG_OK ? state_holds(r, &a, &holds, &count) : err;
     for (size_t i = 0; err == SG_OK && i < count && !FAULT_BUG("hold-overlooked"); i++) {
         stands = stands || hold_is_about(&holds[i], f);
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "shard/state/families.h"
+#include "shard/state/holds/apply_rollback.h"
 #include "shard/state/holds/hold.h"
 #include "shard/state/rows/life.h"
 #include "shard/state/rows/file_money.h"
@@ -227,15 +228,20 @@ static enum sg_err refuse_file(struct apply *a, uint64_t number)
 
 static enum sg_err release_shard(struct apply *a)
 {
-    struct hold_row *rows;
-    size_t count;
+    struct hold_row *rows = NULL;
+    size_t count = 0;
     struct hold_row *h = NULL;
     struct span stream = a->command->release.stream;
     uint64_t file = a->command->release.file;
     const struct hold_row wanted = {
         .file = file, .streams = &stream, .streams_count = stream.n > 0 && file == 0 ? 1 : 0};
     bool has_parts = false;
-    enum sg_err err = state_holds(a->rows, a->arena, &rows, &count);
+    struct rollback_row rollback;
+    enum sg_err err = rollback_get(a->rows, &rollback);
+    if (err == SG_OK && rollback.phase == ROLLBACK_FOUND && file == 0 && stream.n == 0) {
+        return apply_rollback_release(a, &rollback);
+    }
+    err = err == SG_OK ? state_holds(a->rows, a->arena, &rows, &count) : err;
     for (size_t i = 0; err == SG_OK && i < count; i++) {
         has_parts = has_parts || (rows[i].is_shard && rows[i].streams_count > 0);
         h = rows[i].is_shard && hold_has_same_way(&rows[i], &wanted) ? &rows[i] : h;

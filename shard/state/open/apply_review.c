@@ -3,6 +3,7 @@
 
 #include "shard/state/families.h"
 #include "shard/state/files/outcome.h"
+#include "shard/state/holds/apply_rollback.h"
 #include "shard/state/inbound/answer.h"
 #include "shard/state/open/items.h"
 #include "shard/state/open/review.h"
@@ -105,6 +106,11 @@ static enum sg_err acknowledge(struct apply *a)
     if (reason.n == 0) {
         return apply_refuse(a, SG_INVALID, "an acknowledgment needs a reason (--reason)");
     }
+    if (item.kind == OPEN_ROLLED_BACK) {
+        return apply_refuse(a, SG_CONFLICT,
+                            "cannot acknowledge this item, because it stops all uploads. Run: %s",
+                            open_item_command(&item, (struct aba){(uint32_t)a->rows->group}, a->arena));
+    }
     a->result.money = item.money;
     if (item.is_acknowledged) {
         return apply_same(a, "the open item is already acknowledged");
@@ -144,7 +150,8 @@ static enum sg_err settle(struct apply *a)
 enum sg_err apply_review(struct apply *a)
 {
     const struct command *c = a->command;
-    bool needs_kind = c->review.step != REVIEW_FILE && c->review.step != REVIEW_SETTLE;
+    bool needs_kind = c->review.step == REVIEW_REPORT || c->review.step == REVIEW_ANNOUNCE ||
+                      c->review.step == REVIEW_ACKNOWLEDGE;
     if (c->level < LEVEL_STATUS || (needs_kind && c->review.kind == OPEN_NONE) ||
         c->review.number > UINT64_MAX >> 8) {
         return apply_refuse(a, SG_INVALID,
@@ -163,6 +170,10 @@ enum sg_err apply_review(struct apply *a)
         return settle(a);
     case REVIEW_ACKNOWLEDGE:
         return acknowledge(a);
+    case REVIEW_MARKER:
+        return apply_rollback_found(a);
+    case REVIEW_RECOVER:
+        return apply_rollback_step(a);
     case REVIEW_STEPS:
         break;
     }

@@ -2,7 +2,9 @@
 
 #include <inttypes.h>
 
+#include "shard/state/holds/recovery.h"
 #include "shard/state/holds/restored.h"
+#include "shard/state/holds/rollback.h"
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/inbound/returns.h"
 #include "shard/state/rows/counters.h"
@@ -64,6 +66,33 @@ static enum sg_err of_restore(struct rows *r, const struct counters_row *c, stru
     out->since_ms = row.accepted_ms;
     out->version = row.held_index;
     return err == SG_OK && transfer_restore_note(&row) == RESTORE_NONE ? SG_NOTFOUND : err;
+}
+
+/* The lost history may have sent whatever waits, in a file or not. */
+static enum sg_err of_rollback(struct rows *r, const struct counters_row *c, struct arena *a,
+                               struct open_item *out)
+{
+    struct rollback_row row;
+    struct file_row *files = NULL;
+    size_t count = 0;
+    enum sg_err err = rollback_get(r, &row);
+    if (err != SG_OK || row.phase == ROLLBACK_NONE) {
+        return err != SG_OK ? err : SG_NOTFOUND;
+    }
+    *out = (struct open_item){.kind = OPEN_ROLLED_BACK,
+                              .money = {c->pending_count, c->pending_debit, c->pending_credit},
+                              .since_ms = row.found_ms,
+                              .version = row.found_index,
+                              .why = span_str(arena_printf(
+                                  a, "staging_dir has a marker of file %" PRIu64 ", upload attempt %" PRIu64,
+                                  row.marker.file, row.marker.attempt))};
+    err = state_files_open_work(r, a, &files, &count);
+    for (size_t i = 0; err == SG_OK && i < count; i++) {
+        if (recovery_file_is_open(&files[i]) && files[i].totals_of == 0) {
+            out->money = money_plus(out->money, file_money(&files[i]));
+        }
+    }
+    return err;
 }
 
 static enum sg_err of_exceptions(struct rows *r, const struct counters_row *c, struct arena *a,
@@ -150,6 +179,8 @@ enum sg_err open_item_get(struct rows *r, enum open_kind kind, uint64_t number, 
     }
     if (kind <= OPEN_TAKEN) {
         err = of_file(r, &c, number, a, out);
+    } else if (kind == OPEN_ROLLED_BACK) {
+        err = of_rollback(r, &c, a, out);
     } else if (kind == OPEN_RESTORED || kind == OPEN_EXCEPTIONS) {
         err = kind == OPEN_RESTORED ? of_restore(r, &c, a, out) : of_exceptions(r, &c, a, out);
     } else {
@@ -204,6 +235,7 @@ enum sg_err state_open_items(struct rows *r, struct arena *a, struct open_item *
     struct open_list l = {.rows = r, .arena = a, .items = BYTES_NONE};
     struct open_item item;
     enum sg_err err = store_get_counters(r, &l.counters);
+    err = err == SG_OK ? add(&l, of_rollback(r, &l.counters, a, &item), &item) : err;
     err = err == SG_OK ? add(&l, of_restore(r, &l.counters, a, &item), &item) : err;
     err = err == SG_OK ? add(&l, of_exceptions(r, &l.counters, a, &item), &item) : err;
     err = err == SG_OK ? add_table(&l, TABLE_FILE_ITEMS) : err;

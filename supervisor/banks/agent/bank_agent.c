@@ -110,9 +110,11 @@ static void job_done(struct bank_errand *x)
     struct bank_endpoint *e = j->turn.endpoint;
     const struct bank_request *r = j->turn.request;
     turns_end(&a->turns, &j->turn);
-    known_note(&e->known, r, loop_stamp(a->loop).clock_us - j->started_us, loop_now_ms(a->loop),
-               loop_wall_ms(a->loop));
-    judge(a, e, r);
+    if (!r->is_optional || known_is_reached(r)) {
+        known_note(&e->known, r, loop_stamp(a->loop).clock_us - j->started_us, loop_now_ms(a->loop),
+                   loop_wall_ms(a->loop));
+        judge(a, e, r);
+    }
     if (j->desk->loop == a->loop) {
         a->pending_count--;
         job_answer(&j->task);

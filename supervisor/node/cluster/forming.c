@@ -125,6 +125,7 @@ static void hello_send(struct node *n, struct node_member *to, enum hello_state 
     m.hello.ask = span_of(to->ours.b, PROOF_SIZE);
     m.hello.answer = answer;
     members_own_formats(n, &m.hello.formats);
+    progress_tell(n, to->founder->id, &m.hello.formats);
     m.hello.members = members;
     /* One that was taken in later knows who the others are when it has the catalog, and not before. */
     if (n->formed && !n->awaits_catalog) {

@@ -22,6 +22,7 @@ static void order_shard(struct node *n, const struct catalog_shard *s, const str
     order->preferred = s->preferred;
     order->preferred_else = s->preferred_else;
     order->settings_version = s->version;
+    order->is_unverified = n->progress.record.is_healing;
     if (place->is_held) {
         catalog_model_compose(n->model, s, n->cluster, &order->settings);
         catalog_inbound_sharers(n->model, &s->settings, &order->inbound_sharers);

@@ -88,6 +88,7 @@ struct replica_job {
     size_t founders_count; /* 0: the group runs, and says: */
     struct group_floor floor;
     bool is_over;
+    bool is_unverified; /* This node may have had the replica before, in writes that it has lost. */
 };
 
 /* What the lanes of a node share about who leads. Any thread. */
@@ -179,6 +180,7 @@ struct lane {
     const struct clock_board *clocks;      /* The node's. */
     enum duty_clock clock_verdict;         /* As last seen by lane_lead_tick(). */
     uint32_t clocks_off;                   /* And the members that are off, a bit each. */
+    _Atomic bool has_written;              /* A Raft log has changed since lane 0 last cleared this. */
     uint32_t without_key;                  /* Those that lack the newest key, as last seen. */
     /* Going down: handing over, then stopping, then left. */
     bool leaving, leaving_stopped, left;
@@ -227,6 +229,7 @@ struct shard_order {
     uint64_t settings_version;
     uint32_t origin_turn, origin_turns; /* See shard_options.origin_turn. */
     struct bytes inbound_sharers;       /* See shard_options.inbound_sharers. */
+    bool is_unverified;                 /* See replica_job.is_unverified. */
 };
 /* From the loop of lane 0; takes the order and its settings over. */
 void lane_order(struct shard_order *order);
@@ -252,6 +255,7 @@ struct lane_slot {
     struct shard *shard; /* NULL while opening or when it could not be opened. */
     bool opening;        /* It is being made, read, or waits for that. */
     struct lane_slot *next_to_open;
+    bool is_unverified;    /* Its log was marked as unverified while it was opening. */
     struct bytes settings; /* By the catalog; empty: not known yet. */
     uint64_t settings_version;
     uint32_t origin_turn, origin_turns;
@@ -436,6 +440,19 @@ void lane_slot_salvage(struct lane_slot *s);
 bool lane_salvage(struct lane *l, struct salvage *s, const char *why);
 /* Did this group stop over a damaged log? Fills in what s needs of it. */
 bool salvage_is_due(struct salvage *s, const struct group *g);
+
+/* --- A store that is an old copy (lane_unverify.c) ------------------------------------- */
+
+/* Caller-allocated; the caller's again in done(), which runs on reply_to once the marks are durable. */
+struct lane_unverify {
+    struct lane *lane;
+    struct loop *reply_to;
+    void (*done)(struct lane_unverify *request);
+    struct task task;
+    struct writer_job job;
+};
+/* Have every replica of the lane verify its log. From any loop. The lane must get no Raft message until done(). */
+void lane_unverify(struct lane_unverify *request);
 
 /* --- Who leads (lane_lead.c) --------------------------------------------------------- */
 

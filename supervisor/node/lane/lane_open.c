@@ -149,9 +149,12 @@ static void slot_begin(struct lane_slot *s, struct group_stored *stored)
     if (err != SG_OK) {
         s->shard = NULL;
         slot_open_later(s, err);
+    } else if (s->is_unverified) {
+        group_unverify(shard_group(s->shard));
     } else if (s->stands_first) {
         group_stand(shard_group(s->shard));
     }
+    s->is_unverified = false;
     lane_slot_count(s);
 }
 

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "proto/base/fault.h"
+#include "storage/log.h"
 #include "supervisor/node/lane/lane.h"
 
 #define PLACE_EVERY_MS 100
@@ -47,6 +48,9 @@ static enum sg_err begin_run(struct writer_job *job, struct kv *kv, struct kv_tx
     enum sg_err err = j->founders_count == 0
                           ? group_join(kv, txn, s->group, j->floor)
                           : group_bootstrap(kv, txn, s->group, j->founders, j->founders_count);
+    if (err == SG_OK && j->founders_count > 0 && j->is_unverified) {
+        err = log_unverified_put(kv, txn, s->group);
+    }
     return err == SG_EXISTS ? SG_OK : err;
 }
 
@@ -180,6 +184,7 @@ void lane_slot_placed(struct lane_slot *s, const struct shard_order *order)
     lane_slot_fence(s);
     if (s->stage == SLOT_IS_AWAY && s->place.is_held) {
         if (s->place.founders_count > 0 && s->place.floor == 0) {
+            s->replica_job.is_unverified = order->is_unverified;
             found(s);
         } else {
             lane_slot_stage(s, SLOT_AWAITS);

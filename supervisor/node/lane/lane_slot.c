@@ -32,6 +32,7 @@ struct group_options lane_group_options(struct lane *l, uint64_t group)
         .heartbeat_ms = o->heartbeat_ms,
         .spool_dir = o->spool_dir,
         .snapshot_senders = l->snapshot_senders,
+        .has_written = &l->has_written,
         .memory = &l->memory,
         .dormitory = group < LANE_GUESTS ? NULL : l->dormitory,
     };

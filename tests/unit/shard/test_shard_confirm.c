@@ -22,8 +22,8 @@ static void test_nothing_is_done_before_a_majority_has_the_rows(void **state)
         const char *trace; /* What the bank was asked for meanwhile. */
     } rows[] = {
         {"not even the close", 0, ""},
-        {"the seal, and not the claim", 1, "A:probe"},
-        {"the claim, and not STAGED", 2, "A:probe A:create.wit A:create.part"},
+        {"the seal, and not the claim", 1, "A:probe A:list.mark"},
+        {"the claim, and not STAGED", 2, "A:probe A:list.mark A:create.wit A:create.part"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

@@ -278,6 +278,25 @@ static void a_group_of_unverified_logs_recovers(void **state)
     }
 }
 
+/* As when a node that was resumed from a snapshot with memory meets evidence. */
+static void a_running_leader_steps_down_to_be_verified(void **state)
+{
+    (void)state;
+    struct cluster *c = cluster_new(&(struct cluster_options){.seed = 1, .nodes_count = 3});
+    size_t leader = cluster_wait_leader(c, 20000);
+    assert_true(cluster_propose(c, leader, 100));
+    assert_true(cluster_settle(c, 20000));
+    cluster_crash(c, (leader + 1) % 3, true);
+    group_unverify(cluster_group(c, leader));
+    assert_false(cluster_status(c, leader).is_leader);
+    assert_int_equal(cluster_wait_leader(c, 10000), 3);
+    assert_int_equal(cluster_start(c, (leader + 1) % 3), SG_OK);
+    assert_true(cluster_settle(c, 20000));
+    assert_false(cluster_status(c, leader).is_unverified);
+    assert_null(cluster_violation(c));
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -290,6 +309,7 @@ int main(void)
         cmocka_unit_test(the_newest_log_names_the_voters),
         cmocka_unit_test(only_a_learner_may_have_no_replica),
         cmocka_unit_test(a_group_of_unverified_logs_recovers),
+        cmocka_unit_test(a_running_leader_steps_down_to_be_verified),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -57,9 +57,9 @@ static void test_steps_in_order(void **state)
     world_run(w, SECOND_MS);
     assert_int_equal(world_file_state(w, 1), FILE_UPLOADED);
     bytes_append(&w->trace, "", 1);
-    assert_string_equal((char *)w->trace.p,
-                        "A:probe A:create.wit A:create.part A:stat.F A:stat.part A:rename.part A:sync "
-                        "A:stat.part A:stat.dead A:stat.wit");
+    assert_string_equal((char *)w->trace.p, "A:probe A:list.mark A:create.wit A:create.part A:stat.F "
+                                            "A:stat.part A:create.mark A:rename.part A:sync "
+                                            "A:stat.part A:stat.dead A:stat.wit");
     assert_once(w, 1);
     assert_int_equal(world_staged(w, ".wit"), 1);
     w->trace.n = 0;

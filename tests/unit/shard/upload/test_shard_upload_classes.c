@@ -58,9 +58,9 @@ static void test_steps_of_hold(void **state)
     assert_int_equal(world_file_state(w, 1), FILE_UPLOADED);
     world_must_deliver_once(w, 1);
     /* Seen between the two steps of the rename, T goes at once: F is there, whole. */
-    assert_trace(w,
-                 "A:probe A:create.wit A:create.part A:stat.F A:stat.part A:rename.part A:sync A:stat.part "
-                 "A:stat.F A:remove.part A:sync A:stat.part A:stat.dead A:stat.wit");
+    assert_trace(w, "A:probe A:list.mark A:create.wit A:create.part A:stat.F A:stat.part A:create.mark "
+                    "A:rename.part A:sync A:stat.part "
+                    "A:stat.F A:remove.part A:sync A:stat.part A:stat.dead A:stat.wit");
     assert_int_equal(world_events(w, "file.pushing"), 1);
     assert_int_equal(world_events(w, "alert"), 1); /* The endpoint's class. */
     world_run(w, 25 * HOUR_MS);
@@ -77,7 +77,7 @@ static void test_steps_of_direct(void **state)
     world_run(w, SECOND_MS);
     assert_int_equal(world_file_state(w, 1), FILE_UPLOADED);
     world_must_deliver_once(w, 1);
-    assert_trace(w, "A:probe A:stat.F A:write.F");
+    assert_trace(w, "A:probe A:list.mark A:stat.F A:create.mark A:write.F");
     world_run(w, 25 * HOUR_MS);
     assert_int_equal(world_events(w, "file.verified"), 1);
     world_free(w);

@@ -67,10 +67,9 @@ static void test_encrypted_once(void **state)
     world_take(w);
     assert_all_alike(w);
     bytes_append(&w->trace, "", 1);
-    assert_string_equal(
-        (char *)w->trace.p,
-        "A:probe A:encrypt A:create.wit A:create.part A:stat.F A:stat.part A:rename.part A:sync "
-        "A:stat.part A:stat.dead A:stat.wit");
+    assert_string_equal((char *)w->trace.p, "A:probe A:list.mark A:encrypt A:create.wit A:create.part "
+                                            "A:stat.F A:stat.part A:create.mark A:rename.part A:sync "
+                                            "A:stat.part A:stat.dead A:stat.wit");
     assert_int_equal(world_events(w, "file.encrypted"), 1);
     world_free(w);
 }

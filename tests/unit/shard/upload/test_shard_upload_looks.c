@@ -79,7 +79,7 @@ static enum world_verdict unheard_once(struct world *w, const struct world_leade
 static void test_doubt_asks_for_a_probe(void **state)
 {
     static const char wanted[] =
-        "A:probe A:create.wit A:create.part A:probe A:create.wit A:create.part A:stat.F";
+        "A:probe A:list.mark A:create.wit A:create.part A:probe A:create.wit A:create.part A:stat.F";
     (void)state;
     struct world *w = world_with_file();
     is_heard = false;
@@ -207,7 +207,8 @@ static enum sg_err spoil_seal(struct world *w)
     struct digester digester;
     struct kv_txn *txn;
     struct rows rows;
-    if (world_file_state(w, 1) == FILE_SEALED) {
+    const struct upload *u = w->current->duties.uploads.head;
+    if (u != NULL && u->step == UPLOAD_CLAIM) {
         struct file_row f = world_file_row(w, 1, &a);
         f.seal.sha256.b[SHA256_SIZE - 1] ^= 1;
         assert_int_equal(kv_begin(&w->kv, true, &txn), SG_OK);

@@ -298,6 +298,25 @@ static void test_an_endpoint_on_trial(void **state)
     counter_close(&c);
 }
 
+/* Else a server that cannot list upload markers would get no files. */
+static void test_optional_requests_open_no_circuit_breaker(void **state)
+{
+    (void)state;
+    struct counter c;
+    struct bank_report report;
+    counter_open(&c);
+    (void)counter_ask(&c, 0, 0);
+    (void)counter_answer(&c, 0, BANK_OK);
+    for (unsigned i = 0; i < BANK_TRIAL_FAILURES; i++) {
+        counter_ask(&c, 0, 0)->request.is_optional = true;
+        (void)counter_answer(&c, 0, BANK_FAILED);
+    }
+    assert_true(bank_report(c.bank, &c.endpoints[0], &report));
+    assert_true(report.is_reachable);
+    assert_int_equal(report.failures_in_a_row, 0);
+    counter_close(&c);
+}
+
 /* A person who asks gets a try of its own, whatever failed before. */
 static void test_a_person_may_try_at_any_time(void **state)
 {
@@ -471,6 +490,7 @@ int main(void)
         cmocka_unit_test(test_a_server_has_one_limit),
         cmocka_unit_test(test_what_is_due_first_goes_first),
         cmocka_unit_test(test_an_endpoint_on_trial),
+        cmocka_unit_test(test_optional_requests_open_no_circuit_breaker),
         cmocka_unit_test(test_a_person_may_try_at_any_time),
         cmocka_unit_test(test_a_request_may_be_withdrawn),
         cmocka_unit_test(test_real_servers_that_hang),
