@@ -2,7 +2,7 @@
 
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
-#include "shard/state/holds/rollback.h"
+#include "shard/state/holds/apply_rollback.h"
 #include "shard/state/inbound/returns.h"
 
 struct returns_work {

@@ -99,6 +99,23 @@ static enum sg_err withdraw_files(struct apply *a)
     return err;
 }
 
+enum sg_err rollback_next(struct rows *r, struct command *c)
+{
+    struct rollback_row row;
+    bool has_draft = false;
+    enum sg_err err = rollback_get(r, &row);
+    if (err != SG_OK || row.phase != ROLLBACK_RECOVERING) {
+        return err != SG_OK ? err : SG_NOTFOUND;
+    }
+    err = store_has(r, key_table(TABLE_DRAFT), &has_draft);
+    err = err == SG_OK && !has_draft ? state_requeue_next(r, c) : err;
+    if (err != SG_NOTFOUND) {
+        return err != SG_OK ? err : SG_NOTFOUND;
+    }
+    *c = (struct command){.kind = COMMAND_REVIEW, .review.step = REVIEW_RECOVER};
+    return SG_OK;
+}
+
 enum sg_err apply_rollback_step(struct apply *a)
 {
     struct rollback_row row;

@@ -47,8 +47,5 @@ void rollback_next_generation(struct rollback_row *row, int64_t time_ms);
 MUST_USE enum sg_err rollback_is_pending(struct rows *r, bool *is_pending);
 /* Find out whether the rows account for this marker. */
 MUST_USE enum sg_err rollback_knows(struct rows *r, const struct upload_marker *m, bool *is_known);
-/* Fill c with the next step of a recovery. SG_NOTFOUND: there is none, or it waits for a file that is being sealed or
- * withdrawn. */
-MUST_USE enum sg_err rollback_next(struct rows *r, struct command *c);
 
 #endif
