@@ -41,8 +41,9 @@ json_t *members_json(const struct node *n);
 /* Shards whose majority is away while the cluster has one, whether this node holds them or not: how many, and a row of status
  * (verbs_nodes.c). */
 size_t shards_stranded(const struct node *n, struct symptoms *list);
-/* Until when, by whom and why: "is drained until 2026-12-24T18:00:00.000Z, by user/alice: new kernel" (verbs_steer.c). */
-void steering_text(const struct steering_settings *s, const char *what, char *text, size_t text_size);
+/* Until when, by whom and why: "is drained until 6:00 PM UTC, in 2 hours, by user/alice: new kernel" (verbs_steer.c). */
+void steering_text(const struct steering_settings *s, const char *what, int64_t now_ms, char *text,
+                   size_t text_size);
 /* Rows of status: what people steer, and that this node is slow. */
 void steering_attention(const struct node *n, struct symptoms *list);
 /* Add "zone" to the answer of a ping from the web console: the time zone of the shard that the argument zone_of names.

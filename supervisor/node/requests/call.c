@@ -10,6 +10,7 @@
 #include "proto/base/mem.h"
 #include "shard/ports/tracer.h"
 #include "supervisor/node/node_impl.h"
+#include "supervisor/base/advice.h"
 
 struct call *call_new(struct node *n, uint32_t hops, void (*reply)(void *token, struct bytes *reply),
                       void *token)
@@ -162,8 +163,14 @@ static void call_end_within_limits(struct call *c)
 
 void call_reply(struct call *c, const struct reply *r)
 {
+    struct reply completed = *r;
+    if (r->err != SG_OK) {
+        struct advice_subject subject = {.shard = c->request.routing_number,
+                                         .file = request_arg(&c->request, "file")};
+        completed.text = advice_complete(r->text, &subject, &c->arena);
+    }
     bytes_clear(&c->encoded_reply);
-    reply_encode(r, &c->encoded_reply);
+    reply_encode(&completed, &c->encoded_reply);
     call_end_within_limits(c);
 }
 

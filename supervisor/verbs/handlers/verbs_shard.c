@@ -11,6 +11,7 @@
 #include "supervisor/verbs/table.h"
 #include "supervisor/verbs/verbs.h"
 #include "supervisor/base/json_text.h"
+#include "supervisor/base/advice.h"
 
 #define READ_POLL_MS 1
 #define UPLOADS_SHOWN (sizeof((struct shard_status *)NULL)->uploads / sizeof(struct shard_upload_status))
@@ -67,8 +68,10 @@ static void encode_failure(struct shard_read *f)
                                           "another node, or see the log of node "
                                         : "",
                    v->err == SG_CORRUPT ? v->node : "");
-    r.text = span_str(text);
+    struct arena a = ARENA_INIT;
+    r.text = advice_complete(span_str(text), &(struct advice_subject){.shard = v->routing_number}, &a);
     reply_encode(&r, &f->reply);
+    arena_release(&a);
 }
 
 /* On a read worker, to the last byte of the answer. */

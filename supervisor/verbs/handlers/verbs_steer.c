@@ -10,6 +10,7 @@
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/status/summary.h"
 #include "supervisor/verbs/verbs.h"
+#include "shard/ach/calendar/deadline.h"
 
 /* --- Changes ------------------------------------------------------------------------------- */
 
@@ -147,13 +148,15 @@ void verb_prefer(struct call *c, struct lane_slot *slot)
 
 /* --- For people ------------------------------------------------------------------------------- */
 
-void steering_text(const struct steering_settings *s, const char *what, char *text, size_t text_size)
+void steering_text(const struct steering_settings *s, const char *what, int64_t now_ms, char *text,
+                   size_t text_size)
 {
-    char until[TIME_TEXT_SIZE];
+    char until[DEADLINE_TEXT_SIZE];
     char by[CALLER_SIZE];
     char reason[REASON_SIZE_MAX + 1];
-    (void)snprintf(text, text_size, "%s until %s%s%s%s%s", what, time_text(s->expires_ms, until),
-                   s->by.n > 0 ? ", by " : "", span_cstr(s->by, by, sizeof by), s->reason.n > 0 ? ": " : "",
+    (void)snprintf(text, text_size, "%s until %s%s%s%s%s", what,
+                   deadline_text(NULL, s->expires_ms, now_ms, until), s->by.n > 0 ? ", by " : "",
+                   span_cstr(s->by, by, sizeof by), s->reason.n > 0 ? ": " : "",
                    span_cstr(s->reason, reason, sizeof reason));
 }
 
@@ -170,13 +173,14 @@ static void add_row(struct symptoms *list, const char *kind, const char *subject
 static void add_steering(const struct node *n, struct symptoms *list)
 {
     const struct catalog_model *m = n->model;
-    char what[REASON_SIZE_MAX + 256];
-    char text[REASON_SIZE_MAX + 512];
+    int64_t now_ms = loop_wall_ms(n->lanes[0].loop);
+    char what[REASON_SIZE_MAX + 320];
+    char text[REASON_SIZE_MAX + 576];
 
     for (size_t i = 0; i < m->drains_count; i++) {
         char node[NAME_SIZE_MAX + 1];
         (void)span_cstr(m->drains[i].name, node, sizeof node);
-        steering_text(&m->drains[i], "the node is drained", what, sizeof what);
+        steering_text(&m->drains[i], "the node is drained", now_ms, what, sizeof what);
         (void)snprintf(text, sizeof text, "%s. To end the drain, run 'shardgate nodes undrain %s'", what,
                        node);
         add_row(list, "drain", node, text);
@@ -186,14 +190,14 @@ static void add_steering(const struct node *n, struct symptoms *list)
         char to[2 * NAME_SIZE_MAX];
         (void)snprintf(to, sizeof to, "the leader is pinned to %.*s", (int)m->pins[i].to.n,
                        (const char *)m->pins[i].to.p);
-        steering_text(&m->pins[i], to, what, sizeof what);
+        steering_text(&m->pins[i], to, now_ms, what, sizeof what);
         (void)span_cstr(m->pins[i].name, aba, sizeof aba);
         (void)snprintf(text, sizeof text, "%s. To remove the pin, run 'shardgate shards unpin %s'", what,
                        aba);
         add_row(list, "pin", aba, text);
     }
     if (m->pause.made_ms != 0) {
-        steering_text(&m->pause, "automatic leader moves are paused", what, sizeof what);
+        steering_text(&m->pause, "automatic leader moves are paused", now_ms, what, sizeof what);
         (void)snprintf(text, sizeof text, "%s. To resume them, run 'shardgate resume'", what);
         add_row(list, "pause", n->cluster, text);
     }

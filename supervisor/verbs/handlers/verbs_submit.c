@@ -1,10 +1,13 @@
 /* transfers submit: payments to the shard's queue, and what became of them. On the shard's lane, this node leads. */
+#include <string.h>
+
 #include "proto/base/mem.h"
 #include "proto/traceparent.h"
 #include "supervisor/node/requests/rights.h"
 #include "supervisor/verbs/json.h"
 #include "supervisor/verbs/metrics/refusals.h"
 #include "supervisor/verbs/verbs.h"
+#include "supervisor/base/advice.h"
 
 static bool disk_is_full(const struct call *c)
 {
@@ -43,6 +46,23 @@ static void answer_elsewhere(struct call *c, const struct reply *r)
     loop_elsewhere(c->lane->loop, WORKER_READ, &a->work);
 }
 
+/* Return results, or a copy in which each held payment's reason has the command that releases it. */
+static struct submit_result *with_advice(struct call *c, const struct submit_result *results, size_t count)
+{
+    struct submit_result *copy = NULL;
+    for (size_t i = 0; i < count; i++) {
+        if (!results[i].held) {
+            continue;
+        }
+        if (copy == NULL) {
+            copy = memcpy(arena_array(&c->arena, count, sizeof *copy), results, count * sizeof *copy);
+        }
+        struct advice_subject subject = {.shard = c->request.routing_number, .id = results[i].id};
+        copy[i].reason = advice_complete(results[i].reason, &subject, &c->arena);
+    }
+    return copy != NULL ? copy : (struct submit_result *)(uintptr_t)results;
+}
+
 static void submit_done(struct shard_submit *submit, enum sg_err err, const struct submit_result *results)
 {
     struct call *c = CONTAINER_OF(submit, struct call, exec.submit);
@@ -61,7 +81,7 @@ static void submit_done(struct shard_submit *submit, enum sg_err err, const stru
         call_retry(c, err, sg_err_text(err));
         return;
     }
-    r.results = (struct submit_result *)(uintptr_t)results;
+    r.results = with_advice(c, results, submit->transfers_count);
     r.results_count = submit->transfers_count;
     if (!submit->is_dry_run) {
         lane_slot_submitted(lane_slot(c->lane, c->exec.number),

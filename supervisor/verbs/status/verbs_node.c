@@ -51,7 +51,7 @@ void verb_ping(struct call *c, struct lane_slot *slot)
         (void)snprintf(why, sizeof why, "no quorum: %zu of %zu nodes up, %zu needed", here, nodes,
                        nodes / 2 + 1);
     } else if (n->state == NODE_RUNNING && drain != NULL && may_read) {
-        steering_text(drain, "is drained", why, sizeof why);
+        steering_text(drain, "is drained", loop_wall_ms(c->lane->loop), why, sizeof why);
     } else if (n->state == NODE_RUNNING && drain != NULL) {
         (void)snprintf(why, sizeof why, "is drained");
     }

@@ -7,6 +7,7 @@
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/inbound/returns.h"
 #include "supervisor/verbs/views/view_parts.h"
+#include "supervisor/base/advice.h"
 
 /* "" of an item that is in order; of an exception "open", "accepted" or "resolved". */
 static const char *state_of(const struct item_row *row)
@@ -30,6 +31,18 @@ static json_t *payment_id(const struct view *v, uint64_t seq)
     }
     arena_release(&a);
     return id == NULL ? json_null() : id;
+}
+
+/* id is the payment's ID as JSON, or null. */
+static json_t *advice_json(const struct view *v, const struct item_row *row, const json_t *id)
+{
+    struct arena a = ARENA_INIT;
+    struct advice_subject subject = {.shard = v->routing_number,
+                                     .id = json_is_string(id) ? span_str(json_string_value(id)) : SPAN_NONE,
+                                     .item = row->number};
+    json_t *advice = view_text(advice_complete(span_str(item_advice(row)), &subject, &a));
+    arena_release(&a);
+    return advice;
 }
 
 static json_t *item_json(const struct view *v, const struct item_row *row)
@@ -60,7 +73,7 @@ static json_t *item_json(const struct view *v, const struct item_row *row)
     if (row->fault != ITEM_FAULT_NONE) {
         view_add(o, "fault", json_string(item_fault_name(row->fault)));
         view_add(o, "why", json_string(item_fault_plain_text(row->fault)));
-        view_add(o, "advice", json_string(item_advice(row)));
+        view_add(o, "advice", advice_json(v, row, json_object_get(o, "transfer")));
     }
     if (row->dishonored_by != 0) {
         view_add(o, i->kind == ITEM_DISHONORED ? "contested_by" : "dishonored_by",
