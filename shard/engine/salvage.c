@@ -133,6 +133,16 @@ static enum sg_err promises(struct kv *kv, struct kv_txn *txn, uint64_t id, cons
     return log_hard_state_put(kv, txn, id, *out);
 }
 
+/* If the record of an earlier loss is damaged, only the other voters know how far the log once went (survey.c). */
+static enum sg_err earlier_loss(struct kv *kv, struct kv_txn *txn, uint64_t id, struct log_loss *out)
+{
+    enum sg_err err = log_loss_get(kv, txn, id, out);
+    if (err == SG_CORRUPT) {
+        return log_unverified_put(kv, txn, id);
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
+}
+
 enum sg_err group_salvage(struct kv *kv, struct kv_txn *txn, uint64_t id, const struct group_known *known,
                           const char *why)
 {
@@ -142,8 +152,7 @@ enum sg_err group_salvage(struct kv *kv, struct kv_txn *txn, uint64_t id, const 
     uint64_t dropped = 0;
     enum sg_err err = promises(kv, txn, id, known, &hard_state);
     if (err == SG_OK) {
-        err = log_loss_get(kv, txn, id, &loss);
-        err = err == SG_NOTFOUND ? SG_OK : err;
+        err = earlier_loss(kv, txn, id, &loss);
     }
     if (err == SG_OK) {
         last = loss.last > last ? loss.last : last;

@@ -213,6 +213,29 @@ static void a_second_loss_forgets_nothing(void **state)
     rig_free(r);
 }
 
+/* Without the record of the first loss, only the other voters know what was acknowledged. */
+static void a_damaged_record_of_the_loss_leaves_the_log_unverified(void **state)
+{
+    (void)state;
+    struct rig *r = damaged();
+    struct bytes key = BYTES_NONE;
+    struct kv_txn *txn;
+    bool is_unverified = false;
+    assert_int_equal(salvage(r, 0), SG_OK);
+    for (size_t i = 0; mem_kv_key_at(r->disk, KV_META, i, &key); i++) {
+        assert_true(key.p[0] != 'l' || mem_kv_flip_bit_at(r->disk, KV_META, i, 13));
+    }
+    bytes_release(&key);
+    assert_int_equal(rig_open(r), SG_CORRUPT);
+    assert_int_equal(salvage(r, 0), SG_OK);
+    assert_int_equal(kv_begin(&r->kv, false, &txn), SG_OK);
+    assert_int_equal(log_unverified_get(&r->kv, txn, RIG_GROUP, &is_unverified), SG_OK);
+    kv_abort(&r->kv, txn);
+    assert_true(is_unverified);
+    assert_int_equal(rig_open(r), SG_OK);
+    rig_free(r);
+}
+
 /* A vote that can't be read is not guessed. */
 static void a_lost_vote_is_a_matter_for_people(void **state)
 {
@@ -415,6 +438,7 @@ int main(void)
         cmocka_unit_test(without_rows_it_joins),
         cmocka_unit_test(wrong_rows_are_no_snapshot),
         cmocka_unit_test(a_second_loss_forgets_nothing),
+        cmocka_unit_test(a_damaged_record_of_the_loss_leaves_the_log_unverified),
         cmocka_unit_test(a_lost_vote_is_a_matter_for_people),
         cmocka_unit_test(a_known_vote_is_written_again),
         cmocka_unit_test(term_and_vote_are_rewritten),
