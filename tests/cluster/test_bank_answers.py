@@ -209,6 +209,18 @@ def test_a_duplicate_stays_held_when_its_original_is_canceled():
         same([status_of(c, p) for p in first + second], ["cancelled", "cancelled", "held", "held"], "statuses")
 
 
+def test_a_requeued_file_stays_a_duplicate_while_any_payment_is_live():
+    with Cluster() as c:
+        d = Desk(c)
+        first, _ = paid = transfers(A, 2)
+        text = d.send(paid).data.decode()
+        c.run("files", "requeue", A, 1, "--reason", "a call")
+        until("they wait again", lambda: {status_of(c, p) for p in paid} == {"scheduled"})
+        c.run("transfers", "cancel", A, first["id"])
+        again = c.ask("transfers", "submit", "-", given=text[:33] + "Z" + text[34:])["results"]
+        same([r.get("state") for r in again], ["held", "held"], "the rejected file under another header")
+
+
 def test_returns_reach_a_shard_that_the_catch_all_created():
     new = routing_number(77)
     with Cluster() as c:

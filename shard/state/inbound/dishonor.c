@@ -132,6 +132,24 @@ static enum sg_err note_with_payment(struct apply *a, const struct item_row *ite
     return store_put_transfer(a->rows, &row, &a->scratch);
 }
 
+/* What a return and the contest of its dishonor have in common. */
+static struct state_key key_awaited_contest(const struct command_item *i)
+{
+    return key_contest(&(struct command_item){.original_trace = i->original_trace, .amount = i->amount});
+}
+
+enum sg_err dishonor_count_contest(struct apply *a, const struct command_item *contest)
+{
+    struct state_key key = key_awaited_contest(contest);
+    struct span value;
+    enum sg_err err = rows_get(a->rows, key_span(&key), &value);
+    if (err != SG_OK) {
+        return err == SG_NOTFOUND ? SG_OK : err;
+    }
+    money_count(&a->counters.returned_apart, contest->side, contest->amount);
+    return store_unmark(a->rows, key);
+}
+
 enum sg_err dishonor_store(struct apply *a, struct item_row *item, uint64_t seq)
 {
     uint8_t value[8];
@@ -144,6 +162,9 @@ enum sg_err dishonor_store(struct apply *a, struct item_row *item, uint64_t seq)
     item->dishonored_by = seq;
     enum sg_err err = items_put(a, item);
     err = err == SG_OK ? note_with_payment(a, item, seq) : err;
+    if (err == SG_OK && item->is_counted_apart && !item_dishonor_restores_payment(item)) {
+        err = store_mark(a->rows, key_awaited_contest(&item->item), span_of(value, sizeof value));
+    }
     return err == SG_OK && is_contest(item)
                ? store_mark(a->rows, key_contest(&item->item), span_of(value, sizeof value))
                : err;

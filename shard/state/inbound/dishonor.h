@@ -11,6 +11,9 @@ MUST_USE enum sg_err dishonor_judge(struct apply *a, const struct settings *s, c
                                     struct item_row *item, const char **why);
 /* It was, as seq. */
 MUST_USE enum sg_err dishonor_store(struct apply *a, struct item_row *item, uint64_t seq);
+/* Count a contest in the ledger, once, if it answers a dishonor that is not noted with a payment: that of a second return,
+ * or of a return from a file that the payment was requeued from. Call it from LEVEL_STATUS on. */
+MUST_USE enum sg_err dishonor_count_contest(struct apply *a, const struct command_item *contest);
 /* May the answer to this item not go any more with a window that closes on this day? It may have been held, or come back
  * with a rejected file, since it was accepted. */
 MUST_USE enum sg_err dishonor_is_late(struct rows *r, const struct settings *s, uint64_t number,

@@ -8,6 +8,7 @@
 #include "shard/state/transfers/receiver.h"
 #include "shard/state/files/former.h"
 #include "shard/state/files/seal.h"
+#include "shard/state/inbound/dishonor.h"
 
 #define DAY_MS 86400000
 
@@ -221,7 +222,7 @@ static enum sg_err contested(struct matching *m, const struct command_item *i, s
     if (m->a->command->level < LEVEL_STATUS) {
         return SG_OK;
     }
-    if (!row->is_contested && row->dishonored_by != 0) {
+    if (!row->is_contested && row->dishonored_by != 0 && !FAULT_BUG("contest-uncounted")) {
         money_count(&m->a->counters.returned_apart, i->side, i->amount);
     }
     row->is_contested = true;
@@ -325,6 +326,10 @@ enum sg_err match_item(struct matching *m, const struct command_item *i, uint64_
     if (err == SG_OK && *fault == ITEM_FAULT_NONE && i->kind == ITEM_RETURN && forgiven == MATCH_STRICT) {
         err = is_reversed(m, &row, &is_back);
         *fault = is_back ? ITEM_FAULT_REVERSED : ITEM_FAULT_NONE;
+    }
+    if (err == SG_OK && i->kind == ITEM_CONTESTED && m->a->command->level >= LEVEL_STATUS &&
+        *fault != ITEM_FAULT_UNKNOWN && (is_former || row.dishonored_by == 0)) {
+        err = dishonor_count_contest(m->a, i);
     }
     if (*fault == ITEM_FAULT_NONE && forgiven == MATCH_BY_PERSON && is_unreadable_noc(m, i)) {
         *fault = ITEM_FAULT_UNREADABLE;

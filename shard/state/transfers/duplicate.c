@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "proto/base/fault.h"
 #include "proto/level.h"
 #include "shard/ach/calendar/calendar.h"
 #include "shard/ach/import/intake.h"
@@ -24,13 +25,31 @@ static bool is_in_period(const struct fact_reader *r, struct day since)
     return r->today.n <= calendar_next(&r->settings->calendar, since, DUPLICATE_BANKING_DAYS).n;
 }
 
+/* Set *is_live unless every payment that has left this file was canceled. Those that are too many to look at count as live. */
+static enum sg_err has_live_member(struct apply *a, const struct settings *s, const struct file_row *f,
+                                   bool *is_live)
+{
+    const struct fact_reader r = fact_reader_of(a, s);
+    struct members_row members;
+    enum sg_err err = store_get_members_at(a->rows, f->seal.file, 0, a->arena, &members);
+
+    *is_live =
+        err == SG_OK && (members.count < f->seal.totals.entries || members.count > DUPLICATE_VISITS_MAX);
+    for (size_t i = 0; err == SG_OK && !*is_live && i < members.count; i++) {
+        struct transfer_row row;
+        struct payment_facts facts;
+        err = store_get_transfer(a->rows, members.seqs[i], a->arena, &row);
+        err = err == SG_OK ? facts_of_payment(&r, &row, &facts) : err;
+        *is_live = err == SG_OK && payment_is_live(payment_status(&facts));
+    }
+    return err;
+}
+
 /* Set *name to that of a built file, if it is recent and its payments are not canceled. */
 static enum sg_err find_built(struct apply *a, const struct settings *s, uint64_t file, struct span *name)
 {
     const struct fact_reader r = fact_reader_of(a, s);
     struct file_row f;
-    struct members_row members;
-    struct transfer_row first;
     struct payment_facts facts;
     enum sg_err err = store_get_file(a->rows, file, a->arena, &f);
 
@@ -38,13 +57,9 @@ static enum sg_err find_built(struct apply *a, const struct settings *s, uint64_
     if (err != SG_OK || !is_in_period(&r, facts.effective)) {
         return err == SG_NOTFOUND ? SG_OK : err; /* Retention has removed it. */
     }
-    if (file_is_requeued(
-            &f)) { /* Its payments were all requeued or canceled. The first one stands for them. */
-        err = store_get_members_at(a->rows, file, 0, a->arena, &members);
-        err = err == SG_OK ? store_get_transfer(a->rows, members.seqs[0], a->arena, &first) : err;
-        err = err == SG_OK ? facts_of_payment(&r, &first, &facts) : err;
-    }
-    if (err == SG_OK && payment_is_live(payment_status(&facts))) {
+    bool is_live = payment_is_live(payment_status(&facts));
+    err = file_is_requeued(&f) ? has_live_member(a, s, &f, &is_live) : SG_OK;
+    if (err == SG_OK && is_live) {
         *name = apply_text(a, f.seal.name, TRANSFER_ID_SIZE_MAX);
     }
     return err == SG_NOTFOUND ? SG_OK : err;
@@ -104,7 +119,7 @@ static enum sg_err find_original(struct apply *a, const struct settings *s, stru
                       ? store_corrupt(a->rows, &d->key, "the stored record of a submitted batch is damaged")
                       : is_recent(a, s, file, value, &recent);
         }
-        d->of = recent ? file : SPAN_NONE;
+        d->of = recent && !FAULT_BUG("duplicate-unseen") ? file : SPAN_NONE;
     }
     kv_cursor_release(&c);
     return err == SG_NOTFOUND ? SG_OK : err;

@@ -140,6 +140,9 @@ static enum sg_err read_return(const struct fact_reader *r, const struct transfe
                        : err;
     err = err == SG_OK ? read_delivery(r, &dishonor, &of_dishonor) : err;
     out->dishonor = err == SG_OK ? payment_status(&of_dishonor) : PAYMENT_NONE;
+    if (err == SG_OK && of_dishonor.is_former_file_accepted && dishonor.state == TRANSFER_SEALED) {
+        out->is_contested = false; /* The bank may have the dishonor twice, and a contest undoes only one. */
+    }
     return ok_if_missing(err);
 }
 
