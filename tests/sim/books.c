@@ -1,5 +1,6 @@
 /* A bank that keeps account balances. It accepts, pends and rejects files, in whole or in part, accepts a rejected file
- * after all, returns entries and sends NOCs. It books at once, and its notices take time to arrive. */
+ * after all, returns entries, sends NOCs, contests dishonors and passes on those of other banks.
+ * It books at once, and its notices take time to arrive. */
 #include "tests/sim/books.h"
 
 #include <inttypes.h>
@@ -7,15 +8,19 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "shard/ach/format/records.h"
 #include "shard/ach/verify/verify_part.h"
 #include "shard/engine/engine.h"
 #include "tests/sim/returned.h"
+#include "shard/state/inbound/returns.h"
 #include "shard/state/open/items.h"
 
 #define NOTICE_DELAY_MAX_US 1500000u
 #define LOOK_US 50000u
 #define RECENT 12u
 #define TRIES_CALM 400u
+#define CONTEST_CODE "R76"
+#define LINE (ACH_RECORD_SIZE + 1)
 
 /* What the bank has done and the cluster has yet to record. */
 struct notice {
@@ -32,6 +37,8 @@ struct books {
     struct bytes intents; /* struct intent * */
     struct bytes files;   /* struct book_file * */
     struct notice *notices;
+    struct client_files client_files;
+    bool is_closed;
 };
 
 bool books_are_kept(const struct sim *s)
@@ -69,6 +76,16 @@ struct intent *books_any_intent(struct sim *s)
 struct book_file *books_any_file(struct sim *s)
 {
     return any_of(s, &s->books->files, 3);
+}
+
+struct book_file *books_file_at(struct sim *s, size_t place)
+{
+    return place < count_of(&s->books->files) ? item_at(&s->books->files, place) : NULL;
+}
+
+struct client_files *books_client_files(struct sim *s)
+{
+    return &s->books->client_files;
 }
 
 struct intent *books_new_intent(struct sim *s, int64_t meant_cents)
@@ -134,7 +151,8 @@ static bool is_recorded(struct rows_read *r, const struct notice *n)
     }
     return state_member_of_trace(&r->rows, &f.seal, n->entry->trace, &seq) == SG_OK && seq != 0 &&
            state_transfer_by_seq(&r->rows, seq, &r->arena, &row) == SG_OK && row.trace == n->entry->trace &&
-           (n->code[0] == 'C' ? row.changed : row.returned) != 0;
+           (strcmp(n->code, CONTEST_CODE) == 0 ? row.is_contested
+                                               : (n->code[0] == 'C' ? row.changed : row.returned) != 0);
 }
 
 static void look_for_notices(void *arg)
@@ -181,7 +199,7 @@ static uint64_t built_at(struct sim *s, const struct book_file *f)
 
 static void book(struct sim *s, const struct book_file *f, struct book_entry *e)
 {
-    static const char *const kinds[] = {"payment", "reversal", "retry", "dishonor"};
+    static const char *const kinds[] = {"payment", "reversal", "retry", "dishonor", "contest"};
     struct intent *p = e->intent;
     e->is_booked = true;
     p->balance_cents += e->cents;
@@ -201,8 +219,12 @@ static void book(struct sim *s, const struct book_file *f, struct book_entry *e)
 
 static void decide(struct sim *s, struct book_file *f, enum file_answer answer)
 {
+    bool is_change_of_mind = f->answer == FILE_ANSWER_REJECTED;
     f->answer = answer;
     for (size_t i = 0; i < f->entries_count; i++) {
+        /* If it was canceled after the rejection, its repeated file was a new instruction to pay. */
+        struct intent *p = f->entries[i].intent;
+        p->is_excused = p->is_excused || (is_change_of_mind && p->is_repeated);
         if (answer == FILE_ANSWER_ACKNOWLEDGED || (answer == FILE_ANSWER_PARTLY && sim_below(s, 3) != 0)) {
             book(s, f, &f->entries[i]);
         }
@@ -227,12 +249,35 @@ static struct book_entry read_entry(struct sim *s, const struct ach_parsed_batch
                              .trace = (uint32_t)(e->trace % ((uint64_t)TRACE_SEQUENCE_MAX + 1))};
     CHECK(verify_date(b->effective.p, &out.effective));
     struct intent *p = out.intent;
+    out.kind = p->is_foreign ? ENTRY_CONTEST : out.kind;
     if (out.kind == ENTRY_REVERSAL && !p->is_replaced && out.effective.n < p->effective.n) {
         sim_fail(s, "I-47", "the reversal of %s is dated before the payment", p->id);
     }
     p->is_replaced = p->is_replaced || out.kind == ENTRY_RETRY || span_is(e->account, RETURNED_NEW_ACCOUNT);
     p->effective = out.kind == ENTRY_PAYMENT && !p->is_replaced ? out.effective : p->effective;
     return out;
+}
+
+/* Return the offset of the entry record at this place of a file. */
+static size_t entry_offset(const struct bytes *file, size_t place)
+{
+    size_t at = 0;
+    while (file->p[at] != '6' || place-- > 0) {
+        at += LINE;
+        CHECK(at + LINE <= file->n);
+    }
+    return at;
+}
+
+static void read_original_traces(struct book_file *f)
+{
+    for (size_t i = 0; i < f->entries_count; i++) {
+        if (f->entries[i].kind == ENTRY_DISHONOR) {
+            const uint8_t *addenda = f->data.p + entry_offset(&f->data, i) + LINE;
+            uint64_t trace = verify_number(addenda + AG_ORIGINAL_TRACE_AT, AG_ORIGINAL_TRACE_SIZE);
+            f->entries[i].original_trace = (uint32_t)(trace % ((uint64_t)TRACE_SEQUENCE_MAX + 1));
+        }
+    }
 }
 
 bool books_have_payments(const struct sim *s)
@@ -267,16 +312,63 @@ void books_take(struct sim *s, const struct delivery *d, const struct ach_parsed
     f->entries = (struct book_entry *)(void *)entries.p;
     f->entries_count = entries.n / sizeof *f->entries;
     add_item(&s->books->files, f);
-    decide(s, f, answers[sim_below(s, sizeof answers / sizeof answers[0])]);
+    read_original_traces(f);
+    decide(s, f, answers[s->books->is_closed ? 0 : sim_below(s, sizeof answers / sizeof answers[0])]);
 }
 
 /* --- What the bank does later -------------------------------------------------------------------- */
+
+/* The receiving bank takes the money back again. Its notice names the original entry. */
+static void contest(struct sim *s, struct book_entry *dishonor)
+{
+    struct book_file *f;
+    for (size_t place = 0; (f = books_file_at(s, place)) != NULL; place++) {
+        for (size_t i = 0; i < f->entries_count; i++) {
+            if (f->entries[i].trace == dishonor->original_trace) {
+                if (f->entries[i].is_contested) {
+                    return; /* A late acceptance booked the dishonor twice. A second notice would look like a copy. */
+                }
+                f->entries[i].is_contested = true;
+                dishonor->is_returned = true;
+                dishonor->intent->balance_cents -= dishonor->cents;
+                bytes_printf(&dishonor->intent->statement, " contested");
+                notify(s, (struct notice){.file = f, .entry = &f->entries[i], .code = CONTEST_CODE});
+                return;
+            }
+        }
+    }
+    sim_fail(s, "I-47", "the dishonor of %s names an entry that the bank never got", dishonor->intent->id);
+}
+
+static void contest_some(struct sim *s, struct book_file *f)
+{
+    for (size_t i = 0; i < f->entries_count; i++) {
+        struct book_entry *e = &f->entries[i];
+        if (e->kind == ENTRY_DISHONOR && e->is_booked && !e->is_returned && sim_below(s, 3) == 0) {
+            contest(s, e);
+        }
+    }
+}
+
+/* Another bank dishonors a return of our bank, and the notice comes in two files. An entry of f serves as its pattern. */
+static void pass_on_dishonor(struct sim *s, const struct book_file *f)
+{
+    struct bytes pattern = BYTES_NONE;
+    struct intent *p = books_new_intent(s, f->entries[0].cents);
+    p->is_foreign = true;
+    bytes_set(&pattern, span_bytes(&f->data));
+    uint8_t *id = pattern.p + entry_offset(&pattern, 0) + ED_INDIVIDUAL_ID_AT;
+    memset(id, ' ', ED_INDIVIDUAL_ID_SIZE);
+    memcpy(id, p->individual_id, strlen(p->individual_id));
+    returned_dishonor_twice(s, BOOKS_SHARD, span_bytes(&pattern), count_of(&s->books->intents));
+    bytes_release(&pattern);
+}
 
 static void answer_entry(struct sim *s, struct book_file *f, struct book_entry *e)
 {
     static const char *const codes[] = {"R01", "R01", "R03", "R10"};
     struct intent *p = e->intent;
-    if (!e->is_booked || e->is_returned || e->kind == ENTRY_DISHONOR || e->kind == ENTRY_REVERSAL ||
+    if (!e->is_booked || e->is_returned || (e->kind != ENTRY_PAYMENT && e->kind != ENTRY_RETRY) ||
         p->balance_cents != p->meant_cents) {
         return;
     }
@@ -307,7 +399,10 @@ static void act_later(void *arg)
         decide(s, f, sim_below(s, 2) == 0 ? FILE_ANSWER_ACKNOWLEDGED : FILE_ANSWER_REJECTED);
     } else if (f->answer == FILE_ANSWER_REJECTED && !f->is_final && sim_below(s, 5) == 0) {
         decide(s, f, FILE_ANSWER_ACKNOWLEDGED);
+    } else if (sim_below(s, 40) == 0) {
+        pass_on_dishonor(s, f);
     } else {
+        contest_some(s, f);
         answer_entry(s, f, &f->entries[sim_below(s, f->entries_count)]);
     }
 }
@@ -363,6 +458,9 @@ static void shown(struct client_call *c, const struct reply *r)
     }
     status += strlen("\"status\":");
     status += strspn(status, " ");
+    if (p->is_repeated && strstr(status, "\"cancelled\"") == status) {
+        return; /* The repeated file may have paid it under another ID. */
+    }
     if (strstr(status, "\"rejected\"") == status || strstr(status, "\"pended\"") == status) {
         check_is_open(c->sim, p);
     }
@@ -388,4 +486,105 @@ void books_compare(struct sim *s)
                             .args_count = 1};
         (void)client_send(s, &r, TRIES_CALM, false, shown, p);
     }
+}
+
+/* --- The ledger ---------------------------------------------------------------------------------- */
+
+void books_close(struct sim *s)
+{
+    struct book_file *f;
+    s->books->is_closed = true;
+    for (size_t place = 0; (f = books_file_at(s, place)) != NULL; place++) {
+        if (f->answer == FILE_ANSWER_PENDED) {
+            decide(s, f, sim_below(s, 2) == 0 ? FILE_ANSWER_ACKNOWLEDGED : FILE_ANSWER_REJECTED);
+        }
+    }
+    for (struct notice *n = s->books->notices; n != NULL; n = n->next) {
+        send_notice(n);
+    }
+}
+
+/* Return the text of the value that first follows this key in the ledger's JSON. */
+static const char *value_of(struct sim *s, const char *json, const char *key)
+{
+    char quoted[32];
+    (void)snprintf(quoted, sizeof quoted, "\"%s\":", key);
+    const char *at = strstr(json, quoted);
+    if (at == NULL) {
+        sim_fail(s, "I-9", "the ledger is not shown, or has no %s", key);
+    }
+    at += strlen(quoted);
+    return at + strspn(at, " ");
+}
+
+/* Return a line of the ledger as the receivers see it: credits less debits. */
+static int64_t net_of(struct sim *s, const char *ledger, const char *line)
+{
+    const char *money = value_of(s, ledger, line);
+    return strtoll(value_of(s, money, "credit_cents"), NULL, 10) -
+           strtoll(value_of(s, money, "debit_cents"), NULL, 10);
+}
+
+/* Return the net that only open items and exceptions show: requeued payments whose rejected file the bank accepted
+ * after all, less what came back as an exception and is not in the ledger yet. */
+static int64_t open_net(struct sim *s)
+{
+    struct rows_read r;
+    struct open_item *items = NULL;
+    struct item_row row;
+    size_t count = 0;
+    int64_t net = 0;
+    CHECK(rows_read_begin(&r, rows_reference(s, BOOKS_SHARD), BOOKS_SHARD));
+    CHECK(state_open_items(&r.rows, &r.arena, &items, &count) == SG_OK);
+    for (size_t i = 0; i < count; i++) {
+        net += items[i].kind == OPEN_CONTRADICTED ? items[i].money.credit.n - items[i].money.debit.n : 0;
+    }
+    for (uint64_t number = 1; state_item(&r.rows, number, &r.arena, &row) == SG_OK; number++) {
+        if (s->verbose && row.fault != ITEM_FAULT_NONE) {
+            (void)fprintf(stderr,
+                          "           (exception %" PRIu64 " of %" PRId64 " cents: %s, %s " SPAN_FMT ")\n",
+                          number, row.item.amount.n, item_kind_name(row.item.kind),
+                          item_fault_name(row.fault), SPAN_ARG(row.item.why));
+        }
+        if (row.item.kind == ITEM_RETURN && row.fault != ITEM_FAULT_NONE && row.dishonored_by == 0) {
+            net -= row.item.side == SIDE_DEBIT ? -row.item.amount.n : row.item.amount.n;
+        }
+    }
+    rows_read_end(&r);
+    return net;
+}
+
+static void ledger_shown(struct client_call *c, const struct reply *r)
+{
+    struct sim *s = c->sim;
+    char text[4096];
+    const char *ledger = r == NULL || r->err != SG_OK ? "" : span_cstr(r->json, text, sizeof text);
+    int64_t booked = 0;
+    if (value_of(s, ledger, "adds_up")[0] != 't') {
+        sim_fail(s, "I-9", "the ledger does not add up");
+    }
+    int64_t net = net_of(s, ledger, "in_files") - net_of(s, ledger, "abandoned") -
+                  net_of(s, ledger, "requeued") - net_of(s, ledger, "rejected") -
+                  net_of(s, ledger, "returned");
+    for (size_t i = 0; i < count_of(&s->books->intents); i++) {
+        const struct intent *p = item_at(&s->books->intents, i);
+        booked += p->balance_cents;
+        if (s->verbose) {
+            (void)fprintf(stderr, "           (%s of %" PRId64 " cents:" SPAN_FMT ")\n", p->id,
+                          p->meant_cents, SPAN_ARG(span_bytes(&p->statement)));
+        }
+    }
+    int64_t open = open_net(s);
+    if (net + open != booked) {
+        sim_fail(s, "I-9",
+                 "the ledger's net is %" PRId64 " cents and %" PRId64
+                 " more are in open items, but the bank's is %" PRId64 ": %" PRId64 " are missing",
+                 net, open, booked, booked - net - open);
+    }
+}
+
+void books_compare_net(struct sim *s)
+{
+    struct request r = {.kind = REQUEST_LEDGER, .routing_number = sim_shard_aba(BOOKS_SHARD)};
+    (void)client_send(s, &r, TRIES_CALM, false, ledger_shown, NULL);
 }

@@ -12,7 +12,7 @@
 
 /* One payment as its client meant it. Each has a receiver's account of its own. */
 struct intent {
-    char id[24];
+    char id[48];
     char individual_id[16];
     int64_t meant_cents;   /* For the receiver: negative for a debit. */
     int64_t balance_cents; /* Of the receiver's account. */
@@ -21,19 +21,22 @@ struct intent {
     uint64_t heard_index;  /* By this log index the cluster had recorded all the others. */
     bool is_excused;  /* Its balance went wrong by an entry that was built before the cluster could know. */
     bool is_replaced; /* The bank got a retry or a correction of it. */
+    bool is_repeated; /* The operator has submitted a file with it again. */
+    bool is_foreign;  /* It is no payment, but another bank's dishonor, which may be contested once. */
     struct bytes statement; /* What was booked, for the report of a failure. */
     unsigned follow_ups;    /* IDs that the operator has made from its ID. */
 };
 
-enum entry_kind { ENTRY_PAYMENT, ENTRY_REVERSAL, ENTRY_RETRY, ENTRY_DISHONOR };
+enum entry_kind { ENTRY_PAYMENT, ENTRY_REVERSAL, ENTRY_RETRY, ENTRY_DISHONOR, ENTRY_CONTEST };
 
 struct book_entry {
     struct intent *intent;
     enum entry_kind kind;
     int64_t cents; /* For the receiver. */
     uint32_t trace;
+    uint32_t original_trace; /* Of the entry whose return a dishonor sends back. */
     struct day effective;
-    bool is_booked, is_returned, has_noc;
+    bool is_booked, is_returned, is_contested, has_noc;
     bool is_known_delivered; /* The cluster has recorded its return or its NOC. */
 };
 
@@ -70,6 +73,32 @@ void books_take(struct sim *s, const struct delivery *d, const struct ach_parsed
 /* At the end: ask for each payment's status, and compare the answers with the balances (I-48). */
 void books_compare(struct sim *s);
 
+/* Return the bank's file at this place in their order of arrival, or NULL after the last one. */
+struct book_file *books_file_at(struct sim *s, size_t place);
+/* The bank decides about its pended files, repeats the notices that were lost, and accepts every later file. */
+void books_close(struct sim *s);
+/* Ask for the ledger, and compare its net with the sum of the balances (I-9). */
+void books_compare_net(struct sim *s);
+
 void careless_begin(struct sim *s);
+/* Resolve the returns from files that their payments were requeued from. While one is open, a rejection of the payment's
+ * newer entry cannot be recorded. */
+void careless_resolve_requeued(struct sim *s);
+/* Record each entry that the bank has rejected in a file that it accepted in part. */
+void careless_record_rejections(struct sim *s);
+
+/* Submit these new payments as one NACHA file, and give the intents the IDs that they get in it (careless_files.c). */
+void careless_submit_file(struct sim *s, struct intent *const *intents, const struct transfer *payments,
+                          size_t count);
+/* Submit a client's file, or one that the cluster built, again with another creation time. */
+void careless_repeat_file(struct sim *s);
+#define CARELESS_FILE_PAYMENTS_MAX 3u
+
+/* The NACHA files that the client has written. */
+struct client_files {
+    struct bytes list; /* struct book_file */
+    unsigned stamps;   /* Creation times that were used. */
+};
+struct client_files *books_client_files(struct sim *s);
 
 #endif

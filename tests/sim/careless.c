@@ -1,8 +1,10 @@
 /* A client that pays, and an operator who runs every repair command at random: in the wrong order, on the wrong payment
  * and on the wrong file. The operator states no false fact, except where the cluster has recorded the opposite. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "shard/ach/calendar/zone.h"
+#include "shard/state/inbound/returns.h"
 #include "tests/sim/books.h"
 
 #define TRIES 6u
@@ -54,22 +56,15 @@ static bool fetches_returns(struct sim *s)
     return does;
 }
 
-static void pay(void *arg)
+static struct transfer new_payment(struct sim *s, struct intent **out)
 {
-    struct sim *s = arg;
-    if (s->people.resting) {
-        return;
-    }
-    (void)sim_at(s, NULL, sim_gap_us(s, s->plan.submit_every_ms), pay, s);
-    if (!fetches_returns(s)) {
-        return;
-    }
     bool is_debit = sim_below(s, 2) == 0;
     int64_t cents = 1 + (int64_t)sim_below(s, 500000);
-    const struct intent *p = books_new_intent(s, is_debit ? -cents : cents);
+    struct intent *p = books_new_intent(s, is_debit ? -cents : cents);
     struct day today = zone_local(host_zone(NULL, span_str("America/New_York")), sim_wall_begin_ms(s)).day;
-    submit(s,
-           (struct transfer){.id = span_str(p->id),
+    *out = p;
+    return (struct transfer){.id = span_str(p->id),
+                             .routing_number = sim_shard_aba(BOOKS_SHARD),
                              .originator = span_str("acme"),
                              .sec = SEC_PPD,
                              .entry_description = span_str("RENT"),
@@ -81,7 +76,30 @@ static void pay(void *arg)
                              .name = span_str("RECEIVER"),
                              .individual_id = span_str(p->individual_id),
                              .effective_date =
-                                 !is_debit && sim_below(s, 4) == 0 ? (struct day){today.n + 2} : DAY_NONE});
+                                 !is_debit && sim_below(s, 4) == 0 ? (struct day){today.n + 2} : DAY_NONE};
+}
+
+static void pay(void *arg)
+{
+    struct sim *s = arg;
+    struct intent *intents[CARELESS_FILE_PAYMENTS_MAX];
+    struct transfer payments[CARELESS_FILE_PAYMENTS_MAX];
+    if (s->people.resting) {
+        return;
+    }
+    (void)sim_at(s, NULL, sim_gap_us(s, s->plan.submit_every_ms), pay, s);
+    if (!fetches_returns(s)) {
+        return;
+    }
+    if (sim_below(s, 8) != 0) {
+        submit(s, new_payment(s, intents));
+        return;
+    }
+    size_t count = 1 + sim_below(s, CARELESS_FILE_PAYMENTS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        payments[i] = new_payment(s, &intents[i]);
+    }
+    careless_submit_file(s, intents, payments, count);
 }
 
 /* --- Commands about a payment -------------------------------------------------------------------- */
@@ -92,7 +110,7 @@ static const char *any_id(struct sim *s, const struct intent *p, char out[ID_SIZ
     if (p->follow_ups == 0 || sim_below(s, 4) != 0) {
         return p->id;
     }
-    (void)snprintf(out, ID_SIZE, "%s-%u", p->id, 1 + (unsigned)sim_below(s, p->follow_ups));
+    (void)snprintf(out, ID_SIZE, "%s-%u", p->individual_id, 1 + (unsigned)sim_below(s, p->follow_ups));
     return out;
 }
 
@@ -101,16 +119,17 @@ static void follow_up(struct sim *s, struct intent *p)
     char other[ID_SIZE];
     char id[ID_SIZE];
     struct span original = span_str(any_id(s, p, other));
-    (void)snprintf(id, sizeof id, "%s-%u", p->id, ++p->follow_ups);
+    (void)snprintf(id, sizeof id, "%s-%u", p->individual_id, ++p->follow_ups);
     struct transfer t = {.id = span_str(id), .effective_date = DAY_NONE};
     uint64_t kind = sim_below(s, 5);
     *(kind == 0 ? &t.reverses : kind <= 2 ? &t.retries : &t.corrects) = original;
     submit(s, t);
 }
 
-/* Return the number of one of the newest items that the bank has sent. */
-static uint64_t recent_item(struct sim *s)
+/* Return the number of one of the newest items that the bank has sent, or of the last dishonor up to that one. */
+static uint64_t recent_item(struct sim *s, bool wants_dishonor)
 {
+    struct item_row row;
     struct sim_host *h = rows_reference(s, BOOKS_SHARD);
     struct rows_read r;
     struct counters_row c = {.items_count = 0};
@@ -118,16 +137,24 @@ static uint64_t recent_item(struct sim *s)
         return 1;
     }
     uint64_t count = state_counters(&r.rows, &c) == SG_OK ? c.items_count : 0;
+    uint64_t number = count == 0 ? 1 : count - sim_below(s, count < 6 ? count : 6);
+    while (wants_dishonor && number > 1 && state_item(&r.rows, number, &r.arena, &row) == SG_OK &&
+           row.item.kind != ITEM_DISHONORED) {
+        number--;
+    }
     rows_read_end(&r);
-    return count == 0 ? 1 : count - sim_below(s, count < 6 ? count : 6);
+    return number;
 }
 
-static void dishonor(struct sim *s)
+/* Either command on any kind of item. */
+static void dishonor_or_contest(struct sim *s)
 {
-    static const char *const codes[] = {"R61", "R70", "R67", "R68"};
+    static const char *const codes[] = {"R61", "R70", "R67", "R68", "R72", "R76"};
+    const char *code = codes[sim_below(s, sizeof codes / sizeof codes[0])];
+    bool is_contest = strcmp(code, "R70") > 0;
     char item[24];
-    (void)snprintf(item, sizeof item, "%" PRIu64, recent_item(s));
-    RUN(s, REQUEST_RETURNS_DISHONOR, "id", item, "as", codes[sim_below(s, 4)]);
+    (void)snprintf(item, sizeof item, "%" PRIu64, recent_item(s, is_contest && sim_below(s, 4) != 0));
+    RUN(s, is_contest ? REQUEST_RETURNS_CONTEST : REQUEST_RETURNS_DISHONOR, "id", item, "as", code);
 }
 
 /* --- Commands about a file ----------------------------------------------------------------------- */
@@ -179,6 +206,36 @@ static void call_bank(struct sim *s, struct book_file *f)
         entries, "reason", "a call");
 }
 
+void careless_resolve_requeued(struct sim *s)
+{
+    struct rows_read r;
+    struct item_row row;
+    CHECK(rows_read_begin(&r, rows_reference(s, BOOKS_SHARD), BOOKS_SHARD));
+    for (uint64_t number = 1; state_item(&r.rows, number, &r.arena, &row) == SG_OK; number++) {
+        char item[24];
+        (void)snprintf(item, sizeof item, "%" PRIu64, number);
+        if (row.item.kind == ITEM_RETURN && row.fault == ITEM_FAULT_REQUEUED) {
+            RUN(s, REQUEST_EXCEPTIONS_RESOLVE, "id", item, "reason", "it is about the earlier file");
+        }
+    }
+    rows_read_end(&r);
+}
+
+void careless_record_rejections(struct sim *s)
+{
+    const struct book_file *f;
+    for (size_t place = 0; (f = books_file_at(s, place)) != NULL; place++) {
+        for (size_t i = 0; f->answer == FILE_ANSWER_PARTLY && i < f->entries_count; i++) {
+            char trace[16];
+            (void)snprintf(trace, sizeof trace, "%07" PRIu32, f->entries[i].trace);
+            if (!f->entries[i].is_booked) {
+                RUN(s, REQUEST_FILES_ANSWER, "file", f->name, "as", "rejected", "entries", trace, "reason",
+                    "a call");
+            }
+        }
+    }
+}
+
 static void repair(void *arg)
 {
     struct sim *s = arg;
@@ -193,14 +250,16 @@ static void repair(void *arg)
         return;
     }
     uint64_t dice = sim_below(s, 100);
-    if (dice < 65) {
+    if (dice < 57) {
         follow_up(s, f->entries[sim_below(s, f->entries_count)].intent);
-    } else if (dice < 75) {
+    } else if (dice < 66) {
         follow_up(s, p);
-    } else if (dice < 80) {
+    } else if (dice < 70) {
+        careless_repeat_file(s);
+    } else if (dice < 75) {
         RUN(s, REQUEST_CANCEL, "id", any_id(s, p, id));
     } else if (dice < 86) {
-        dishonor(s);
+        dishonor_or_contest(s);
     } else if (dice < 92) {
         requeue(s, f);
     } else if (dice < 94) {

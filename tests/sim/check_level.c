@@ -4,25 +4,24 @@
 
 #include "supervisor/node/node_impl.h"
 #include "tests/sim/check.h"
+#include "tests/sim/durable.h"
+
+/* A replica that starts without either copy of its term and vote must not run again. */
+static bool has_lost_vote(struct sim_host *h, unsigned number)
+{
+    uint64_t group = check_group_id(number);
+    struct log_hard_state hard_state;
+    struct kv *kv;
+    if (check_group(h, number) != NULL) {
+        return false;
+    }
+    struct kv_txn *txn = durable_view(host_lane_of(h, group), &kv);
+    return log_hard_state_get(kv, txn, group, &hard_state) == SG_CORRUPT;
+}
 
 bool check_is_excused(struct sim_host *h, unsigned number)
 {
-    struct lane_slot *slot;
-    if (h->lost || h == h->sim->away) {
-        return true;
-    }
-    if (h->rotted == 0 || !h->up) {
-        return false;
-    }
-    if (h->sim->checker->replicas[h->index][number].failed) {
-        return true;
-    }
-    if (number == 0 || number == SIM_AUDIT) {
-        return h->node->state != NODE_RUNNING || check_group(h, number) == NULL;
-    }
-    slot = lane_slot(node_lane_of(h->node, check_group_id(number)), check_group_id(number));
-    /* What is damaged may also keep it from being opened. */
-    return h->node->state != NODE_RUNNING || (slot == NULL || (slot->shard == NULL && !slot->opening));
+    return h->lost || h == h->sim->away || (h->rotted > 0 && h->up && has_lost_vote(h, number));
 }
 
 /* Its rows stand in memory until the peer has told of the last piece. */
@@ -71,8 +70,7 @@ static bool replica_level(struct sim_host *h, unsigned number, char *why, size_t
     if (number > 0 && number != SIM_AUDIT) {
         uint64_t group = check_group_id(number);
         uint64_t missing = shard_files_missing(lane_slot(node_lane_of(h->node, group), group)->shard);
-        /* The catalog has the keys, and a file is kept only encrypted. */
-        if (missing > 0 && !check_is_excused(h, 0)) {
+        if (missing > 0) {
             (void)snprintf(why, why_size, "%s does not keep %" PRIu64 " files of group %" PRIu64, h->name,
                            missing, group);
             return false;

@@ -5,6 +5,7 @@
 #include "storage/log.h"
 #include "tests/sim/forge.h"
 #include "tests/sim/durable.h"
+#include "tests/sim/low.h"
 
 static struct sim_host *any_host(struct sim *s)
 {
@@ -15,7 +16,8 @@ static struct sim_host *any_host(struct sim *s)
  * the others, or nobody could bring anything back. */
 struct sim_host *faults_victim(struct sim *s)
 {
-    return &s->hosts[s->plan.seed % s->plan.nodes];
+    unsigned joiners = s->plan.mixes_disks ? s->plan.joiners : 0; /* nodes.c empties their disks itself. */
+    return &s->hosts[s->plan.seed % (s->plan.nodes - joiners)];
 }
 
 /* One of its lanes; with one there is nothing to draw. */
@@ -305,7 +307,9 @@ static void io_error(void *arg)
 
 static void has_room(void *arg)
 {
-    host_set_disk_full(arg, false);
+    if (!low_stays(arg)) {
+        host_set_disk_full(arg, false);
+    }
 }
 
 static void fill_one(void *arg)
@@ -553,6 +557,7 @@ void faults_start(struct sim *s)
     }
     begin(s, p->wipe ? p->storm_ms / 2 : 0, wipe_one);
     begin(s, p->journal_rot_every_ms, rot_journal);
+    low_start(s);
 }
 
 /* An unverified log waits for every other voter. */
@@ -611,7 +616,7 @@ void faults_heal(struct sim *s)
             h->lanes[k].disk_will_fail = false;
             host_stall_end(&h->lanes[k]);
         }
-        if (h->disk_is_full) {
+        if (h->disk_is_full && !low_stays(h)) {
             host_set_disk_full(h, false);
         }
         if (!h->up && !h->lost && h != s->away) {

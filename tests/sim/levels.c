@@ -114,9 +114,6 @@ static bool shard_is_raised(struct sim *s, unsigned number, char *why, size_t wh
         if (level == LEVEL_MAX) {
             return true;
         }
-        if (level != 0 && check_is_excused(h, 0)) {
-            return true; /* Its catalog is damaged: it hears of no level, and its shards wait for another leader. */
-        }
         if (level != 0) {
             (void)snprintf(why, why_size, "shard %" PRIu64 " stands at level %u", group, level);
             return false;

@@ -75,7 +75,8 @@ static void operate_one(void *arg)
     if (what != 2) {
         args[count++] = (struct request_arg){span_str("to"), span_str(to->name)};
     }
-    if (what == 2 && sim_below(s, 2) == 0) {
+    /* Two voters of which one loses its disk cannot go on. */
+    if (what == 2 && !s->plan.mixes_disks && sim_below(s, 2) == 0) {
         args[count++] = (struct request_arg){span_str("force"), span_str("true")};
     }
     operations_ask(s,
@@ -126,7 +127,7 @@ static void replace_one(void *arg)
 {
     struct sim *s = arg;
     call_off(s);
-    for (unsigned i = 0; i < s->plan.nodes; i++) {
+    for (unsigned i = 0; i < s->plan.nodes - s->plan.joiners; i++) {
         struct sim_host *h = &s->hosts[i];
         if (h->lost && is_taken_in(h)) {
             sim_trace(s, h, "is one of the nodes again", 0, 0);
@@ -227,7 +228,7 @@ bool operations_ended(struct sim *s, char *why, size_t why_size)
     if (!is_replaced && s->plan.operate_every_ms == 0 && s->plan.joiners == 0) {
         return true;
     }
-    for (unsigned i = 0; is_replaced && i < s->plan.nodes; i++) {
+    for (unsigned i = 0; is_replaced && i < s->plan.nodes - s->plan.joiners; i++) {
         if (s->hosts[i].lost) {
             (void)snprintf(why, why_size, "%s is not taken in again", s->hosts[i].name);
             return false;

@@ -68,6 +68,8 @@ static const struct key keys[] = {
     KEY(rot, KEY_BOOL),
     KEY(wipe, KEY_BOOL),
     KEY(full_every_ms, KEY_U64),
+    KEY(stays_low, KEY_BOOL),
+    KEY(mixes_disks, KEY_BOOL),
     KEY(kill_every_ms, KEY_U64),
     KEY(down_ms, KEY_U64),
     KEY(dark_ms, KEY_U64),
@@ -361,6 +363,45 @@ static void draw_journal_rot(struct sim_plan *p, uint64_t seed)
     }
 }
 
+static bool has_bad_disk(const struct sim_plan *p)
+{
+    return p->rot || p->wipe || p->rot_rows_every_ms != 0;
+}
+
+/* The first four seeds have all three faults, and on three nodes the fault does not depend on the victim. */
+static void mix_disks(struct sim_plan *p)
+{
+    uint64_t kind = (p->seed + p->seed / 4) % 3;
+    p->rot = kind == 0;
+    p->wipe = kind == 1;
+    p->replace = true; /* Moves to a lost node end only when it is replaced. */
+    p->rot_rows_every_ms = kind == 2 ? 4000 : 0;
+}
+
+static void reconcile_disks(struct sim_plan *p)
+{
+    if (p->mixes_disks) {
+        mix_disks(p);
+    } else if (p->joiners > 0) {
+        p->rot = p->wipe = false;
+        p->rot_rows_every_ms = 0;
+    } else if (has_bad_disk(p)) {
+        p->earlier = 0;
+        p->operate_every_ms = 0;
+        p->programs = 0;
+    }
+    if (p->rot || p->wipe) {
+        p->rot_rows_every_ms = 0; /* At most one machine has damaged rows, and must repair them. */
+    }
+    if (has_bad_disk(p) || p->stays_low) {
+        p->move_every_ms = 0; /* These go down to one voter, which has no peer to rely on. */
+        p->stays_away = false;
+    }
+    if (p->stays_low) {
+        p->steer_every_ms = 0; /* A drained node is no better leader. */
+    }
+}
+
 /* What does not go together, drawn or written. */
 static void reconcile(struct sim_plan *p)
 {
@@ -370,37 +411,24 @@ static void reconcile(struct sim_plan *p)
     if (p->lanes <= SIM_LANES_MAX && p->lanes + p->own_lanes > SIM_LANES_MAX) {
         p->own_lanes = SIM_LANES_MAX - p->lanes; /* A scenario has set more shared lanes than were drawn. */
     }
+    reconcile_disks(p);
     if (p->joiners > 0) { /* At any time some nodes are none, or are refused, as they should be. */
-        p->rot = p->wipe = false;
-        p->rot_rows_every_ms = 0;
         p->move_every_ms = p->operate_every_ms = 0;
         p->forge_every_ms = 0;
         p->earlier = p->builds_none = p->keyless = 0;
         p->stays_away = false;
         p->history = 0;
     }
-    if (p->rot || p->wipe) {
-        p->rot_rows_every_ms = 0; /* At most one machine has damaged rows, and must repair them. */
-    }
-    if (p->rot || p->wipe || p->rot_rows_every_ms != 0) {
-        p->move_every_ms = 0; /* Two voters of which one is lost could not go on. */
-        p->stays_away = false;
-        p->earlier = 0; /* Who is lost can't be upgraded, and the level waits for all. */
-    }
-    if (p->rot || p->wipe || p->rot_rows_every_ms != 0 || p->move_every_ms != 0) {
-        p->operate_every_ms = 0; /* Nothing can be moved to who is lost, or what is moved by hand as well. */
+    if (p->move_every_ms != 0) {
+        p->operate_every_ms = 0; /* The catalog does not know of replicas that were moved by hand. */
     }
     if (p->nodes < 3 || p->rot || p->wipe || p->move_every_ms != 0 || p->operate_every_ms != 0) {
         p->builds_none = 0; /* Somebody else must have them. */
     }
-    if (p->nodes < 3 || p->rot || p->wipe || p->rot_rows_every_ms != 0 || p->move_every_ms != 0 ||
-        p->operate_every_ms != 0) {
+    if (p->nodes < 3 || has_bad_disk(p) || p->move_every_ms != 0 || p->operate_every_ms != 0) {
         p->keyless = 0; /* Somebody else must lead. */
     }
     p->agents = p->agents || p->bank_lost != 0 || p->gpgless != 0; /* Who can't reach it must know. */
-    if (p->rot || p->wipe || p->rot_rows_every_ms != 0) {
-        p->programs = 0; /* Who leads with damaged rows tells anything. */
-    }
     if (p->governed) {
         p->programs = 0;
         p->hold = 0; /* Each release would need two persons: windows and files show that. */

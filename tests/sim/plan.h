@@ -50,6 +50,8 @@ struct sim_plan {
     uint32_t stall;
     uint64_t io_error_every_ms, full_every_ms;
     bool rot, wipe;
+    bool stays_low;   /* One machine is low on space until its leaders have moved (low.c). */
+    bool mixes_disks; /* One disk rots or is lost, by the seed, amid moves, joins, upgrades and webhooks. */
     /* Processes. */
     uint64_t kill_every_ms, down_ms, pause_every_ms, pause_ms, leave_every_ms;
     uint64_t dark_ms;    /* Once all are down for this long, and cut-offs pass; 0: never. */

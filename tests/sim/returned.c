@@ -20,6 +20,9 @@
 #define ASKED_AGAIN_US 1000000u
 #define ANSWERS_MAX 5u
 #define LINE (ACH_RECORD_SIZE + 1)
+#define RETURN_NAMED \
+    "   09100001077000106301" /* Of a dishonor or contest: the return's trace number, day and code. */
+#define FOREIGN_TRACES UINT64_C(91000019000000)
 
 /* That a bank has said so of the payment with this trace number. */
 struct told {
@@ -294,13 +297,28 @@ void returned_send_back(struct sim *s, unsigned shard, struct span file)
 void returned_send_entry(struct sim *s, unsigned shard, struct span file, size_t place, const char *code)
 {
     struct envelope *e = envelope_new(s, shard);
+    const char *information = code[1] == '7' ? RETURN_NAMED : NULL;
     const struct sent_back answer = {
-        .entry = place, .code = code, .text = code[0] == 'C' ? RETURNED_NEW_ACCOUNT : NULL};
+        .entry = place, .code = code, .text = code[0] == 'C' ? RETURNED_NEW_ACCOUNT : information};
     struct day day = DAY_NONE;
     note_told(e, file, &answer, &day);
     ach_send_back(file, &answer, 1, day, BANK_SLIP_NONE, &e->data);
     e->sha256 = sha256_of(span_bytes(&e->data));
     bring(e);
+}
+
+void returned_dishonor_twice(struct sim *s, unsigned shard, struct span file, uint64_t number)
+{
+    const struct sent_back answer = {
+        .code = "R68", .text = RETURN_NAMED, .original_trace = FOREIGN_TRACES + number};
+    struct day day = DAY_NONE;
+    (void)entry_at(file, 0, &day);
+    for (unsigned slips = BANK_SLIP_NONE; slips <= BANK_SLIP_CRLF; slips++) {
+        struct envelope *e = envelope_new(s, shard);
+        ach_send_back(file, &answer, 1, day, slips, &e->data);
+        e->sha256 = sha256_of(span_bytes(&e->data));
+        bring(e);
+    }
 }
 
 static void answer_one(void *arg)

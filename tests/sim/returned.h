@@ -20,9 +20,12 @@ void returned_send_back(struct sim *s, unsigned shard, struct span file);
 /* The bank has decided this about a file, and has not said so yet. */
 void returned_note(struct sim *s, const char *name, enum file_answer a);
 bool returned_has_said(struct sim *s, struct span name, enum file_answer a);
-/* It returns the entry at this place of a file, or sends a NOC that asks for RETURNED_NEW_ACCOUNT. */
+/* It returns the entry at this place of a file, contests the dishonor of that return, or sends a NOC that asks for RETURNED_NEW_ACCOUNT. */
 #define RETURNED_NEW_ACCOUNT "NEW4711"
 void returned_send_entry(struct sim *s, unsigned shard, struct span file, size_t place, const char *code);
+/* Another bank dishonors a return of our bank, in two different files. The entry looks like the first one of file, and
+ * number makes its trace number unique. */
+void returned_dishonor_twice(struct sim *s, unsigned shard, struct span file, uint64_t number);
 /* Every file that came is read to its end. */
 bool returned_all_read(struct sim *s, char *why, size_t why_size);
 

@@ -39,6 +39,13 @@ static bool may_rot(struct sim_host *h, unsigned number)
            (g == NULL || (!g->rebuild.is_on && g->installing == NULL && !g->raft.snapshot.installing));
 }
 
+/* Level 1 keeps no hash of the rows, so it cannot notice that one is missing. */
+static bool has_set_hash(struct sim_host *h, unsigned number)
+{
+    const struct group *g = check_group(h, number);
+    return g != NULL && g->has_set;
+}
+
 /* How many of the rows from the n-th on are those of the n-th's group, at most max. */
 static size_t rows_of_group(const struct mem_kv *disk, size_t n, size_t max, unsigned *number)
 {
@@ -65,7 +72,7 @@ static void rot_rows(struct sim_host *h, struct mem_kv *disk)
     unsigned number;
     size_t count = rows_of_group(disk, n, kind == 3 ? 2 + sim_below(s, PAGE_ROWS_MAX) : 1, &number);
 
-    if (!may_rot(h, number)) {
+    if (!may_rot(h, number) || (s->plan.earlier != 0 && !has_set_hash(h, number))) {
         return;
     }
     h->rotten[number].is_rotten = true;
@@ -119,7 +126,7 @@ static void rot_log(struct sim_host *h, struct mem_kv *disk)
 void rot_rows_one(void *arg)
 {
     struct sim *s = arg;
-    struct sim_host *h = &s->hosts[s->plan.seed % s->plan.nodes];
+    struct sim_host *h = faults_victim(s);
     struct sim_lane *l = &h->lanes[sim_below(s, h->lanes_count)];
     if (s->calm) {
         return;
@@ -144,7 +151,7 @@ static void distrusted(struct client_call *c, const struct reply *r)
 void rot_distrust_one(void *arg)
 {
     struct sim *s = arg;
-    struct sim_host *h = &s->hosts[s->plan.seed % s->plan.nodes];
+    struct sim_host *h = faults_victim(s);
     struct request_arg args[2] = {{span_str("node"), span_str(h->name)},
                                   {span_str("reason"), span_str("the bank was asked")}};
     if (s->calm) {

@@ -19,6 +19,7 @@
 #include "tests/sim/revert.h"
 #include "tests/sim/sim.h"
 #include "tests/sim/lanes.h"
+#include "tests/sim/low.h"
 #include "tests/sim/steer.h"
 #include "tests/sim/trail.h"
 
@@ -217,6 +218,15 @@ static void drain_one(struct sim *s)
     wait_for(s, everybody_answered);
 }
 
+/* Every shard must accept a payment before the machine that is low on space gets room. */
+static void work_while_low(struct sim *s)
+{
+    wait_until(s, "L-7", low_leads_no_shard, 1000 * s->plan.calm_ms);
+    low_pay(s);
+    wait_for(s, everybody_answered);
+    low_end(s);
+}
+
 /* From now on files are judged by a rule more than at the door, or no longer. */
 static void rules_begin(const struct sim *s, bool is_strict)
 {
@@ -249,6 +259,25 @@ static void requeue_rest(struct sim *s)
     close_all(s);
     wait_for(s, everybody_answered);
     wait_for_banks(s, rows_all_out);
+}
+
+/* Compare the statuses as they stand, and then the ledger, once the cluster has heard all that the bank knows. */
+static void close_books(struct sim *s)
+{
+    books_compare(s);
+    wait_for(s, everybody_answered);
+    books_close(s);
+    wait_for(s, everybody_answered);
+    wait_for(s, returned_all_read);
+    careless_resolve_requeued(s);
+    wait_for(s, everybody_answered);
+    careless_record_rejections(s);
+    wait_for(s, everybody_answered);
+    must_be_idle(s);
+    wait_for_banks(s, level_and_out);
+    books_compare_net(s);
+    wait_for(s, everybody_answered);
+    wait_for(s, check_level);
 }
 
 /* All machines are lost while people pay, and another cluster goes on; or one shard is, and comes back. */
@@ -357,6 +386,9 @@ void sim_run(struct sim *s, const struct sim_plan *plan, bool verbose)
         wait_for(s, check_level_without_away);
         faults_return(s);
     }
+    if (s->plan.stays_low) {
+        work_while_low(s);
+    }
     moves_restore(s);
     wait_for(s, everybody_answered);
     wait_for(s, levels_raised_all);
@@ -388,9 +420,7 @@ void sim_run(struct sim *s, const struct sim_plan *plan, bool verbose)
     wait_for_banks(s, level_and_out);
     wait_for(s, programs_heard_all);
     if (books_are_kept(s)) {
-        books_compare(s);
-        wait_for(s, everybody_answered);
-        wait_for(s, check_level);
+        close_books(s);
     }
     settle(s);
     trail_settle(s);

@@ -145,6 +145,7 @@ struct sim_host {
     int32_t drift_ppm;
     uint64_t store_ops; /* Asked of the disk in this life. */
     bool disk_is_full;
+    bool stays_low;                     /* Until low_end(). */
     uint64_t looked_at[SIM_SHARDS_MAX]; /* Applied index of each shard when its rows were checked last. */
     unsigned rotted;                    /* Records damaged. */
     struct rotten rotten[SIM_GROUPS_MAX];

@@ -389,7 +389,7 @@ void sim_trace(struct sim *s, const struct sim_host *host, const char *what, uin
     sim_trace_words(s, host, what, "", "", a, b);
 }
 
-static const char *const words[][2] = {
+static const char *const invariants[][2] = {
     {"I-1", "what a message tells of is durable"},
     {"I-2", "applied index, rows and digest change together"},
     {"I-3", "an equal applied index is an equal digest"},
@@ -428,8 +428,7 @@ static const char *const words[][2] = {
     {"I-37", "a payment comes back once at most, with its own amount, and only if the bank has it"},
     {"I-46", "a shard is restored only when it is lost, and no replica of before counts afterwards"},
     {"I-38", "what a lost cluster may have sent goes to a bank again by a person's word only"},
-    {"I-47",
-     "no receiver gets or pays more than was meant, or is debited for a credit that was not made"},
+    {"I-47", "no receiver gets or pays more than was meant, or is debited for a credit that was not made"},
     {"I-48", "a payment's status says whether its money has moved"},
     {"I-49", "no leader delivers a file that is taken for delivery by hand"},
     {"I-50", "a rejected or pended payment stands in an open item"},
@@ -447,6 +446,7 @@ static const char *const words[][2] = {
     {"L-1", "when all faults have healed everything due goes out"},
     {"L-4", "a call of the client library ends when its time is over"},
     {"L-6", "a group that sleeps does nothing later than it would have done awake"},
+    {"L-7", "a node that is low on disk space leads no shard that another node can lead"},
     {"L-5", "a drained node leads nothing, as soon as others can lead it"},
     {"L-3", "no loop turn asks more of the store, however much is in it"},
     {"L-2", "a cluster nobody asks for anything is quiet"},
@@ -454,9 +454,9 @@ static const char *const words[][2] = {
 
 static const char *invariant_words(const char *number)
 {
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        if (strcmp(words[i][0], number) == 0) {
-            return words[i][1];
+    for (size_t i = 0; i < sizeof invariants / sizeof invariants[0]; i++) {
+        if (strcmp(invariants[i][0], number) == 0) {
+            return invariants[i][1];
         }
     }
     return "?";

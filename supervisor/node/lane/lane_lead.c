@@ -268,7 +268,7 @@ void lane_lead_tick(struct lane *l)
     uint64_t now = loop_now_ms(l->loop);
     struct clock_judgement j = clock_judge(l->clocks, now, loop_wall_ms(l->loop));
     bool is_other = j.own.verdict != l->clock_verdict;
-    bool is_full = space_is_low(l);
+    bool is_full = space_is_low(l) && !FAULT_BUG("low-space-leads");
     l->clock_verdict = j.own.verdict;
     l->clocks_off = j.off;
     l->without_key = atomic_load(l->keyless);
