@@ -181,6 +181,9 @@
 /* The limit on a debit with ACCTVERIFY applies when it is submitted, and not to those that were accepted before. */
 #define LEVEL_MICRO_ADMIT 3u
 
+/* Inbound files are read in any encoding and form, and our files can have a transmission header and trailer. */
+#define LEVEL_FORM 3u
+
 /* A return counts for the rates only if its debit did. */
 #define LEVEL_RATES_SENT 3u
 

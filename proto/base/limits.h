@@ -646,6 +646,8 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define REQUEUE_ENTRIES 200 /* so many can be named, when it is not all of them. */
 #define LINKS_MAX 100       /* Files that are told beside one, whose payments they have. */
 #define ITEM_REASON_SIZE 3  /* "R03" */
+#define INBOUND_RECORDS_BYTES \
+    4096 /* Read to find an entry and its addenda again, in any encoding and padding. */
 #define RETURNS_LOOK_BYTES (1u << 20)   /* Of such a file, read for one command. */
 #define RATE_DAYS 60                    /* Over which return rates are counted, */
 #define RATE_RETURNS_MIN 3              /* and from how many returns on people hear of one. */
@@ -742,7 +744,9 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define COMPANY_ID_SIZE_MAX 10
 #define COMPANY_DISCRETIONARY_SIZE_MAX 20
 #define REFERENCE_SIZE_MAX 8
-#define BANK_NAME_SIZE_MAX 23 /* Destination and origin name. */
+#define TRANSMISSION_SIZE_MAX 94 /* A transmission header or trailer that we write: one record. */
+#define TRANSMISSION_LINES_MAX 6 /* Of those that we read, in a row. */
+#define BANK_NAME_SIZE_MAX 23    /* Destination and origin name. */
 #define ORIGIN_SIZE_MAX 10
 #define ODFI_SIZE 8
 #define FILE_LINES_MIN 10                      /* One block. */

@@ -50,7 +50,7 @@ bool file_try(struct file_try *t, const struct ach_entry *entries, size_t count)
     if (err != SG_OK) {
         return false;
     }
-    err = ach_verify(span_bytes(&t->file), verify_leave_of(t->settings), &found, why, sizeof why);
+    err = ach_verify_built(t->settings, span_bytes(&t->file), &found, why, sizeof why);
     if (err != SG_OK) {
         return fail(t, "the built file failed verification", why);
     }
@@ -120,6 +120,7 @@ static void diagnose(const struct file_try *failed, const struct ach_entry *entr
     struct bytes file = BYTES_NONE;
     plain.shard.line_ends = LINE_ENDS_LF;
     plain.shard.base64 = false;
+    plain.shard.transmission_header = plain.shard.transmission_trailer = SPAN_NONE;
     *out = (struct command_misfit){.seq = entry->seq};
     if (ach_build_slim(&plain, &failed->header, entry, 1, failed->source, &file, &totals) == SG_OK) {
         struct diagnosis d = {.file = span_bytes(&file),

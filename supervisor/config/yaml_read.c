@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "proto/base/limits.h"
 #include "supervisor/base/words.h"
@@ -150,15 +151,27 @@ bool yaml_number(struct yaml_reader *r, const struct yaml_node *map, const char 
     return true;
 }
 
+/* Return "yes" or "no" if text is a YAML boolean in any case, and otherwise NULL. */
+static const char *boolean_word(struct span text)
+{
+    static const char *const words[] = {"no", "yes", "false", "true", "off", "on"};
+    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+        if (text.n == strlen(words[i]) && strncasecmp((const char *)text.p, words[i], text.n) == 0) {
+            return words[i % 2];
+        }
+    }
+    return NULL;
+}
+
 bool yaml_bool(struct yaml_reader *r, const struct yaml_node *map, const char *key, bool *out)
 {
     const struct yaml_node *n = scalar(r, map, key, false);
     if (n == NULL) {
         return !r->failed;
     }
-    *out = span_is(n->text, "true") || span_is(n->text, "yes");
-    return *out || span_is(n->text, "false") || span_is(n->text, "no") ||
-           yaml_fail(r, n->line, "%s: expected yes or no", key);
+    const char *word = boolean_word(n->text);
+    *out = word != NULL && strcmp(word, "yes") == 0;
+    return word != NULL || yaml_fail(r, n->line, "%s: expected yes or no", key);
 }
 
 static bool two_digits(const uint8_t *p, int max, int *out)
@@ -300,8 +313,10 @@ bool yaml_choice(struct yaml_reader *r, const struct yaml_node *map, const char 
     if (n == NULL) {
         return !r->failed;
     }
+    const char *boolean = boolean_word(n->text);
     for (int i = 0; words[i] != NULL; i++) {
-        if (n->text.n > 0 && span_is(n->text, words[i])) {
+        if (n->text.n > 0 &&
+            (span_is(n->text, words[i]) || (boolean != NULL && strcmp(boolean, words[i]) == 0))) {
             *out = i + 1;
             return true;
         }

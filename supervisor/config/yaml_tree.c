@@ -6,6 +6,7 @@
 #include <string.h>
 #include <yaml.h>
 
+#include "proto/base/charset.h"
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
 
@@ -299,15 +300,18 @@ static struct yaml_node *load_document(struct loader *l)
 struct yaml_node *yaml_load(struct yaml_reader *r, struct span text)
 {
     struct loader l = {.r = r};
+    struct bytes converted = BYTES_NONE;
     struct yaml_node *root;
 
     if (text.n > CONFIG_SIZE_MAX_BYTES) {
         (void)yaml_fail(r, 1, "the file has %zu bytes; the limit is %u", text.n, CONFIG_SIZE_MAX_BYTES);
         return NULL;
     }
+    text = charset_plain(text, &converted);
     mem_require(yaml_parser_initialize(&l.parser) != 0); /* It has no other reason to fail. */
     yaml_parser_set_input_string(&l.parser, text.p == NULL ? (const unsigned char *)"" : text.p, text.n);
     root = load_document(&l);
     yaml_parser_delete(&l.parser);
+    bytes_release(&converted);
     return root;
 }

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "proto/base/charset.h"
+
 static bool is_blank(uint8_t c)
 {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
@@ -57,7 +59,20 @@ size_t json_value_end(struct span text, size_t at)
     return depth == 0 ? at : 0;
 }
 
-static enum json_form form_of(struct span text)
+/* Return '\r' if the first line ends with a carriage return alone, and otherwise '\n'. */
+static uint8_t line_end_of(struct span text)
+{
+    size_t at = 0;
+    while (at < text.n && text.p[at] != '\r' && text.p[at] != '\n') {
+        at++;
+    }
+    while (at < text.n && text.p[at] == '\r') {
+        at++;
+    }
+    return at < text.n && text.p[at] != '\n' ? '\r' : '\n';
+}
+
+static enum json_form form_of(struct span text, uint8_t end_of_line)
 {
     size_t at = skip_blanks(text, 0);
     const uint8_t *line_end;
@@ -70,7 +85,7 @@ static enum json_form form_of(struct span text)
         return JSON_FORM_ARRAY;
     }
     end = json_value_end(text, at);
-    line_end = memchr(text.p + at, '\n', text.n - at);
+    line_end = memchr(text.p + at, end_of_line, text.n - at);
     /* Several lines, and one value to the end of them. */
     if (line_end != NULL && end > (size_t)(line_end - text.p) && skip_blanks(text, end) == text.n) {
         return JSON_FORM_ONE;
@@ -81,9 +96,8 @@ static enum json_form form_of(struct span text)
 /* RFC 8259, 8.1: a parser may pass over it, and some editors write one. */
 static struct span skip_mark(struct span text)
 {
-    static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
-    bool has_one = text.n >= sizeof mark && memcmp(text.p, mark, sizeof mark) == 0;
-    return has_one ? span_of(text.p + sizeof mark, text.n - sizeof mark) : text;
+    size_t size = charset_mark_size(text);
+    return size > 0 ? span_of(text.p + size, text.n - size) : text;
 }
 
 bool json_split_is_json(struct span text)
@@ -106,12 +120,13 @@ static struct span without_ctrl_z(struct span text)
 void json_split_init(struct json_split *s, struct span text)
 {
     text = without_ctrl_z(skip_mark(text));
-    *s = (struct json_split){.text = text, .form = form_of(text), .line = 1};
+    *s = (struct json_split){.text = text, .line = 1, .line_end = line_end_of(text)};
+    s->form = form_of(text, s->line_end);
     s->ended = s->form == JSON_FORM_EMPTY;
     if (s->form == JSON_FORM_ARRAY) {
         s->at = skip_blanks(text, 0) + 1;
         for (size_t i = 0; i < s->at; i++) {
-            s->line += text.p[i] == '\n';
+            s->line += text.p[i] == s->line_end;
         }
     }
 }
@@ -119,7 +134,7 @@ void json_split_init(struct json_split *s, struct span text)
 static void move_to(struct json_split *s, size_t at)
 {
     for (size_t i = s->at; i < at; i++) {
-        s->line += s->text.p[i] == '\n';
+        s->line += s->text.p[i] == s->line_end;
     }
     s->at = at;
 }
@@ -143,7 +158,7 @@ static bool next_line(struct json_split *s, struct json_piece *out)
     if (s->at == s->text.n) {
         return false;
     }
-    line_end = memchr(s->text.p + s->at, '\n', s->text.n - s->at);
+    line_end = memchr(s->text.p + s->at, s->line_end, s->text.n - s->at);
     return piece(s, line_end == NULL ? s->text.n : (size_t)(line_end - s->text.p), NULL, out);
 }
 

@@ -17,6 +17,7 @@ struct json_split {
     enum json_form form;
     size_t at;   /* What comes next. */
     size_t line; /* Of at, from 1. */
+    uint8_t line_end;
     bool ended;
 };
 

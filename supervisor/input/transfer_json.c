@@ -388,6 +388,11 @@ enum sg_err transfer_json_parse(struct span text, const struct transfer_usual *u
     bool is_faultless = true;
 
     *out = (struct transfer_list){.count = 0};
+    if (charset_detect(text) != CHARSET_ASCII) {
+        struct bytes converted = BYTES_NONE;
+        text = arena_dup(a, charset_plain(text, &converted));
+        bytes_release(&converted);
+    }
     enum sg_err err = transfer_json_begin(text, &split, why, why_size);
     if (err != SG_OK) {
         return err;

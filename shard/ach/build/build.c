@@ -430,6 +430,22 @@ static void write_filler(struct file_writer *w)
     w->totals->lines = lines;
 }
 
+/* Write a transmission header or trailer, if it is set. Without line endings it is as long as a record. */
+static void write_transmission(struct file_writer *w, struct span text)
+{
+    enum line_ends ends = w->settings->shard.line_ends;
+    const char *ending = ends == LINE_ENDS_CRLF ? "\r\n" : ends == LINE_ENDS_LF ? "\n" : "";
+    size_t size = ends == LINE_ENDS_NONE ? ACH_RECORD_SIZE : text.n;
+    if (text.n == 0) {
+        return;
+    }
+    memset(w->p, ' ', size);
+    memcpy(w->p, text.p, text.n);
+    for (w->p += size; *ending != '\0'; ending++) {
+        *w->p++ = (uint8_t)*ending;
+    }
+}
+
 static bool is_header(const struct ach_file_header *h)
 {
     bool modifier = (h->modifier >= 'A' && h->modifier <= 'Z') || (h->modifier >= '0' && h->modifier <= '9');
@@ -466,12 +482,14 @@ enum sg_err ach_build_slim(const struct settings *s, const struct ach_file_heade
     if (ach_fit_lines(s, entries, count, header->trace_start, &lines) != count) {
         return SG_TOOBIG;
     }
-    size_t room = (lines + ACH_BLOCKING_FACTOR) * (ACH_RECORD_SIZE + 2); /* With filler and line ends. */
+    /* With filler, transmission header and trailer, and line ends. */
+    size_t room = (lines + ACH_BLOCKING_FACTOR + 2) * (ACH_RECORD_SIZE + 2);
     uint8_t *begin = bytes_extend(out, room);
     w.p = begin;
     w.sequence = header->trace_start;
     w.offset_sequence = header->trace_start + (uint32_t)count;
     ach_odfi(&s->shard, w.odfi);
+    write_transmission(&w, s->shard.transmission_header);
     write_file_header(&w, header);
     for (size_t i = 0; i < count;) {
         CHECK_IMPLIES(i > 0, entries[i].batch >= entries[i - 1].batch);
@@ -485,6 +503,7 @@ enum sg_err ach_build_slim(const struct settings *s, const struct ach_file_heade
     }
     write_file_control(&w);
     write_filler(&w);
+    write_transmission(&w, s->shard.transmission_trailer);
     CHECK((size_t)(w.p - begin) <= room);
     out->n = (size_t)(w.p - begin);
     if (s->level < LEVEL_WRITTEN) {

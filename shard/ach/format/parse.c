@@ -354,10 +354,10 @@ static void count_records(struct span file, size_t counts[256])
     }
 }
 
-static struct span without_base64(struct span file, struct arena *a)
+struct span ach_without_base64(struct span file, struct arena *a)
 {
     struct bytes decoded = BYTES_NONE;
-    if (file.n > 0 && file.p[0] == 'M' && base64_decode(file, &decoded) == SG_OK) { /* "101", encoded. */
+    if (ach_is_base64(file) && base64_decode(file, &decoded) == SG_OK) {
         file = arena_dup(a, span_bytes(&decoded));
     }
     bytes_release(&decoded);
@@ -371,7 +371,7 @@ static enum sg_err parse(struct span file, bool only_batches, struct arena *a, s
         .arena = a, .out = out, .only_batches = only_batches, .why = why, .why_size = why_size};
     size_t counts[256] = {0};
     *out = (struct ach_parsed){0};
-    file = without_base64(file, a);
+    file = ach_without_base64(file, a);
     count_records(file, counts);
     out->batches = arena_array(a, counts['5'] + 1, sizeof *out->batches);
     p.entries = arena_array(a, counts[only_batches ? '5' : '6'] + 1, sizeof *p.entries);

@@ -108,6 +108,9 @@ MUST_USE enum sg_err ach_parse(struct span file, struct arena *a, struct ach_par
 MUST_USE enum sg_err ach_parse_batches(struct span file, struct arena *a, struct ach_parsed *out, char *why,
                                        size_t why_size);
 
+/* Return the file decoded into the arena if it is in base64, and otherwise the file itself. */
+struct span ach_without_base64(struct span file, struct arena *a);
+
 /* --- A file of any size, entry by entry -------------------------------------------------------- */
 
 /* Judges as ach_parse() does, and keeps in memory one entry with its addenda. */

@@ -59,7 +59,7 @@ void fingerprint_stored(struct span hash, const struct keyring *keys, uint8_t ou
 struct span fingerprint_batches(struct span file, const struct keyring *keys, struct arena *a)
 {
     uint8_t *records = arena_array(a, SEAL_BATCHES_MAX, SEAL_BATCH_SIZE);
-    struct ach_walk *walk = ach_walk_new((struct ach_content){.all = file});
+    struct ach_walk *walk = ach_walk_new((struct ach_content){.all = ach_without_base64(file, a)});
     const struct ach_parsed_batch *batch;
     const struct ach_parsed_entry *entry;
     struct digest sum = {.b = {0}};

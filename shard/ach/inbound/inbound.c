@@ -8,7 +8,7 @@
 
 /* Of a place: it is behind the file's control record; the line before it was none of an ACH file. */
 #define MARK_BEHIND 1u
-#define MARK_STRANGE 2u
+#define MARK_STRANGE 2u /* inbound_form.c uses the bits from 8u on. */
 
 void ach_inbound_begin(struct ach_inbound *r)
 {
@@ -32,7 +32,7 @@ struct inbound_place ach_inbound_place(const struct ach_inbound *r)
                                   .batch = r->place == ACH_IN_BATCH ? r->batch_offset : 0,
                                   .records = r->records_count,
                                   .marks = (r->place == ACH_BEHIND ? MARK_BEHIND : 0) |
-                                           (r->is_strange ? MARK_STRANGE : 0)};
+                                           (r->is_strange ? MARK_STRANGE : 0) | inbound_form_marks(r)};
     if (r->entry_line != 0) {
         place.offset = r->entry_offset;
         place.line = r->entry_line - 1;
@@ -72,7 +72,7 @@ static bool has_no_ends(const struct ach_inbound *r, uint8_t next)
 
 static void begin_line(struct ach_inbound *r, struct span *data)
 {
-    size_t n = r->next_offset == 0 ? ach_mark_size(*data) : 0;
+    size_t n = r->next_offset == 0 ? charset_mark_size(*data) : 0;
     while (r->has_no_ends && n < data->n && (data->p[n] == '\r' || data->p[n] == '\n')) {
         n++; /* At the end of all of it. */
     }
@@ -84,6 +84,9 @@ static void begin_line(struct ach_inbound *r, struct span *data)
 /* The next line, if data has its end. */
 static bool take_line(struct ach_inbound *r, struct span *data, bool is_last)
 {
+    if (r->uses_form) {
+        return inbound_form_take(r, data, is_last);
+    }
     if (r->size == 0) {
         begin_line(r, data);
     }
@@ -335,10 +338,14 @@ void ach_inbound_resume(struct ach_inbound *r, const struct inbound_place *place
     if (place->line == 0) {
         return;
     }
-    look_again(r, front);
+    if (!inbound_form_resume(r, place)) {
+        look_again(r, front);
+    }
     if (place->batch != 0) {
         r->next_offset = place->batch;
         look_again(r, batch);
+        r->batch_offset = place->batch;
+        (void)inbound_form_resume(r, place); /* The batch header has moved the reader. */
     }
     r->place = (place->marks & MARK_BEHIND) != 0 ? ACH_BEHIND : r->place;
     r->is_strange = (place->marks & MARK_STRANGE) != 0;
@@ -358,6 +365,10 @@ bool ach_inbound_next(struct ach_inbound *r, struct span *data, bool is_last, st
         bool is_item = record(r, out);
         r->has_record = false;
         r->size = 0;
+        if (is_item && r->is_other && r->uses_form) { /* The lines before it were no transmission header. */
+            out->line = out->bad_line = 1;
+            out->offset = 0;
+        }
         if (is_item) {
             return true;
         }
@@ -371,7 +382,8 @@ bool ach_inbound_next(struct ach_inbound *r, struct span *data, bool is_last, st
         return false;
     }
     r->is_over = true;
-    bool lacks_filler = (r->strict & SLIP_BLOCKING) != 0 && r->line % ACH_BLOCKING_FACTOR != 0;
+    uint64_t records = r->uses_form ? r->form_records : r->line;
+    bool lacks_filler = (r->strict & SLIP_BLOCKING) != 0 && records % ACH_BLOCKING_FACTOR != 0;
     if (r->is_other || (r->place == ACH_BEHIND && !lacks_filler)) {
         return false;
     }

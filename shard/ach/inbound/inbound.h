@@ -62,6 +62,9 @@ struct ach_fault {
 struct ach_inbound {
     uint32_t
         strict; /* enum inbound_slip: those that make an item UNREADABLE. The caller's, once it has begun or resumed. */
+    bool uses_form;
+    struct ach_form form;
+    uint64_t form_records; /* Taken so far. Only the remainder by the blocking factor counts. */
     /* The line that is being taken. */
     uint8_t text[ACH_RECORD_SIZE + 1];
     size_t size; /* Of all its characters, also those that have no room. */
@@ -91,6 +94,13 @@ struct inbound_place ach_inbound_place(const struct ach_inbound *r);
 #define ACH_INBOUND_FRONT_BYTES ((size_t)2 * ACH_RECORD_SIZE)
 void ach_inbound_resume(struct ach_inbound *r, const struct inbound_place *place, struct span front,
                         struct span batch);
+/* Read the file in any form that form.h takes, as LEVEL_FORM does. Call it after beginning or resuming. A file that was
+ * begun without it is finished without it. */
+void ach_inbound_use_form(struct ach_inbound *r);
+/* Return how many bytes to read from a record's offset, to get it and the next one. read is how far the file was read. */
+size_t ach_inbound_records_size(const struct inbound_place *read);
+/* Replace those bytes with plain lines that hold the two records. Without ach_inbound_use_form() they are plain. */
+void ach_inbound_records(const struct inbound_place *read, struct bytes *data);
 /* To read one entry once more, from its place in the file on; is_passed: it was not interpreted. */
 void ach_inbound_begin_entry(struct ach_inbound *r, bool is_passed);
 /* Takes from the front of data what it needs. true: out is the next item. false: data is used up; or, where that is

@@ -6,6 +6,7 @@
 #include "proto/settings/keys.h"
 #include "shard/ach/inbound/ack.h"
 #include "shard/ach/build/name.h"
+#include "shard/ach/format/form.h"
 #include "shard/ach/format/reason.h"
 #include "shard/ach/format/records.h"
 #include "shard/ach/rules/stream.h"
@@ -209,6 +210,22 @@ static bool has_headers(const struct settings *s)
     return has;
 }
 
+/* Our own files must stay readable, so the line must be one that the reader skips. */
+static enum sg_err check_transmission(const char *key, struct span text, char *why, size_t why_size)
+{
+    CHECK_STATIC(TRANSMISSION_SIZE_MAX <= ACH_RECORD_SIZE, "the builder has room for one record");
+    const struct text_rule rule = {key, text, TRANSMISSION_SIZE_MAX, false};
+    enum sg_err err = text_check_all(&rule, 1, why, why_size);
+    if (err == SG_OK && text.n > 0 && !ach_is_transmission(text)) {
+        (void)snprintf(why, why_size,
+                       "%s: could be mistaken for a NACHA record, JSON or base64. It must not begin with a "
+                       "digit, '{' or '['",
+                       key);
+        return SG_INVALID;
+    }
+    return err;
+}
+
 static enum sg_err header_check(const struct settings *settings, char *why, size_t why_size)
 {
     const struct shard_settings *s = &settings->shard;
@@ -233,6 +250,10 @@ static enum sg_err header_check(const struct settings *settings, char *why, size
     }
     if (s->line_ends < LINE_ENDS_LF || s->line_ends > LINE_ENDS_NONE) {
         return text_fail(why, why_size, "output.line_ends: must be lf, crlf or none");
+    }
+    if (check_transmission("output.transmission_header", s->transmission_header, why, why_size) != SG_OK ||
+        check_transmission("output.transmission_trailer", s->transmission_trailer, why, why_size) != SG_OK) {
+        return SG_INVALID;
     }
     if (s->balanced && settings->level < LEVEL_BALANCED) {
         return text_fail(why, why_size,

@@ -162,25 +162,37 @@ void ach_check_begin(struct ach_check *c, struct day as_of, ach_found found, voi
     verify_bounds_init(c->bounds);
 }
 
-/* Judge the first record. A file of another kind altogether gets one finding, not one for each line. */
+/* A file of another kind altogether gets one finding, not one for each line. */
+static void tell_other(struct ach_check *c, const char *hint)
+{
+    c->is_other = true;
+    c->line = c->transmission_count > 0 ? c->transmission_lines[0] : c->line;
+    check_tell(c, ACH_RULE_ORDER, 1,
+               "this is not a NACHA file: the first record must be 94 ASCII characters that begin with 101%s",
+               hint);
+}
+
+/* The first record shows whether the lines before it are transmission headers. */
 static void first_record(struct ach_check *c, struct span record)
 {
-    bool is_plain = true;
-    for (size_t i = 0; i < record.n; i++) {
-        is_plain = is_plain && record.p[i] >= ' ' && record.p[i] <= '~';
+    bool is_plain = span_is_printable(record);
+    bool is_header = record.n >= 3 && memcmp(record.p, "101", 3) == 0;
+    if (ach_is_base64(record)) {
+        tell_other(c, " (it is base64; decode it with 'base64 -d')");
+    } else if (!is_header && !is_plain) {
+        tell_other(c, " (it may be encrypted, compressed or saved as UTF-32)");
+    } else if (!is_header && c->transmission_count > 0 && c->form.is_unlined) {
+        tell_other(c, " (a transmission header must end with a line ending, or have 94 characters)");
+    } else if (!is_header && record.n != ACH_RECORD_SIZE) {
+        tell_other(c, "");
     }
-    struct span start = span_of(record.p, record.n < 3 ? record.n : 3);
-    bool is_base64 = record.n >= 4 && memcmp(record.p, "MTAx", 4) == 0; /* "101" */
-    c->is_other = is_base64 || (!span_is(start, "101") && (record.n != ACH_RECORD_SIZE || !is_plain));
-    if (c->is_other) {
-        check_tell(
-            c, ACH_RULE_ORDER, 1,
-            "this is not a NACHA file: the first record must be 94 ASCII characters that begin with 101%s",
-            is_base64                        ? " (it is base64; decode it with 'base64 -d')"
-            : span_is(start, "\xf1\xf0\xf1") ? " (it is EBCDIC; convert it with 'iconv -f IBM037 -t ASCII')"
-            : is_plain                       ? ""
-                                             : " (it may be encrypted, compressed or saved as UTF-16)");
+    uint64_t line = c->line;
+    for (size_t i = 0; i < c->transmission_count && !c->is_other; i++) {
+        c->line = c->transmission_lines[i];
+        check_tell_harmless(c, ACH_RULE_ORDER, 1,
+                            "a transmission header precedes the file header. Only some banks accept one");
     }
+    c->line = line;
 }
 
 static void tell_deviations(struct ach_check *c, const struct ach_line *line)
@@ -193,10 +205,14 @@ static void tell_deviations(struct ach_check *c, const struct ach_line *line)
     } findings[] = {
         {ACH_FORM_MARK, ACH_RULE_CHARACTERS, 1,
          "the file begins with a byte order mark (BOM), which banks do not accept. Save it as plain ASCII"},
-        {ACH_FORM_TRANSMISSION, ACH_RULE_ORDER, 1,
-         "a transmission header precedes the file header. Only some banks accept one"},
+        {ACH_FORM_UTF16, ACH_RULE_CHARACTERS, 1,
+         "the file is saved as UTF-16, which banks do not accept. Save it as plain ASCII"},
+        {ACH_FORM_EBCDIC, ACH_RULE_CHARACTERS, 1, "the file is in EBCDIC. Most banks expect ASCII"},
+        {ACH_FORM_TRAILER, ACH_RULE_ORDER, 1,
+         "a transmission trailer follows the file control record. Only some banks accept one"},
+        {ACH_FORM_NULS, ACH_RULE_CHARACTERS, 0, "the record ends with NULs or tabs instead of blanks"},
         {ACH_FORM_CR, ACH_RULE_LINE_END, ACH_RECORD_SIZE + 1,
-         "the line ends with a bare carriage return. Banks expect LF or CRLF"},
+         "the line ends with a bare carriage return or NEL. Banks expect LF or CRLF"},
         {ACH_FORM_MIXED, ACH_RULE_LINE_END, ACH_RECORD_SIZE + 1,
          "the line ending differs from that of the first line"},
         {ACH_FORM_CTRL_Z, ACH_RULE_LENGTH, 0, "the file ends with Ctrl-Z, the DOS end-of-file character"},
@@ -244,6 +260,10 @@ static void line_look(struct ach_check *c, const struct ach_line *line)
     }
     if (line->deviations != 0) {
         tell_deviations(c, line);
+    }
+    if ((line->deviations & ACH_FORM_TRANSMISSION) != 0) {
+        CHECK(c->transmission_count < TRANSMISSION_LINES_MAX);
+        c->transmission_lines[c->transmission_count++] = line->number;
     }
     bool is_trailer = c->place == ACH_BEHIND && line->record.n > 0 && line->record.n != ACH_RECORD_SIZE &&
                       line->record.p[0] != '9'; /* Part of no block. */
@@ -304,7 +324,9 @@ void ach_check_end(struct ach_check *c)
         return;
     }
     check_entry_end(c, 0);
-    if (c->records_count == 0) {
+    if (c->records_count == 0 && c->transmission_count > 0) {
+        tell_other(c, "");
+    } else if (c->records_count == 0) {
         check_tell(c, ACH_RULE_ORDER, 0, "the file is empty");
     } else if (c->place != ACH_BEHIND) {
         check_tell(c, ACH_RULE_ORDER, 0, "the file control record is missing, so the file may be truncated");

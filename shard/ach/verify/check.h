@@ -75,6 +75,8 @@ struct ach_check {
     enum { ACH_BEFORE, ACH_IN_FILE, ACH_IN_BATCH, ACH_BEHIND } place;
     bool is_other; /* The first record is not that of an ACH file, so the rest is not judged. */
     struct ach_form form;
+    uint64_t transmission_lines[TRANSMISSION_LINES_MAX]; /* Reported when a NACHA record follows them. */
+    size_t transmission_count;
     uint64_t records_count;
     bool is_cut;                     /* The line has not 94 characters: what its fields say is not judged. */
     uint8_t header[ACH_RECORD_SIZE]; /* Of the batch. */

@@ -275,24 +275,62 @@ unsigned verify_leave_of(const struct settings *s)
            (s->shard.line_ends == LINE_ENDS_NONE ? VERIFY_ENDS : 0) | (s->shard.base64 ? VERIFY_ENCODING : 0);
 }
 
-enum sg_err ach_verify(struct span file, unsigned leave, struct ach_totals *found, char *why, size_t why_size)
+/* Remove the transmission header or trailer that the settings ask for from v->file. Return false if it differs. */
+static bool take_transmission(struct verifier *v, struct span text, enum line_ends ends, bool is_trailer)
+{
+    char line[ACH_RECORD_SIZE + 3];
+    if (text.n == 0) {
+        return true;
+    }
+    (void)snprintf(line, sizeof line, "%-*.*s%s", ends == LINE_ENDS_NONE ? ACH_RECORD_SIZE : 0,
+                   SPAN_ARG(text),
+                   ends == LINE_ENDS_NONE ? ""
+                   : ends == LINE_ENDS_LF ? "\n"
+                                          : "\r\n");
+    size_t size = strlen(line);
+    if (v->file.n < size || memcmp(v->file.p + (is_trailer ? v->file.n - size : 0), line, size) != 0) {
+        (void)snprintf(v->why, v->why_size, "the transmission %s is missing or differs from the setting",
+                       is_trailer ? "trailer" : "header");
+        return false;
+    }
+    v->file = span_of(v->file.p + (is_trailer ? 0 : size), v->file.n - size);
+    return true;
+}
+
+/* s is NULL if the file has no transmission header or trailer. */
+static enum sg_err verify(struct verifier *v, const struct shard_settings *s, struct ach_totals *found)
 {
     struct bytes decoded = BYTES_NONE;
-    struct verifier v = {.file = file, .leave = leave, .why = why, .why_size = why_size};
     enum sg_err err = SG_OK;
     *found = (struct ach_totals){0};
-    if ((leave & VERIFY_ENCODING) != 0) {
-        err = base64_decode(file, &decoded);
-        v.file = span_bytes(&decoded);
+    if ((v->leave & VERIFY_ENCODING) != 0) {
+        err = base64_decode(v->file, &decoded);
+        v->file = span_bytes(&decoded);
     }
-    if (err == SG_OK) {
-        err = whole(&v);
+    if (err != SG_OK) {
+        (void)snprintf(v->why, v->why_size, "the file is not valid base64");
+    } else if (s != NULL && !(take_transmission(v, s->transmission_header, s->line_ends, false) &&
+                              take_transmission(v, s->transmission_trailer, s->line_ends, true))) {
+        err = SG_INVALID;
     } else {
-        (void)snprintf(why, why_size, "the file is not valid base64");
+        err = whole(v);
     }
     if (err == SG_OK) {
-        *found = v.totals;
+        *found = v->totals;
     }
     bytes_release(&decoded);
     return err;
+}
+
+enum sg_err ach_verify(struct span file, unsigned leave, struct ach_totals *found, char *why, size_t why_size)
+{
+    struct verifier v = {.file = file, .leave = leave, .why = why, .why_size = why_size};
+    return verify(&v, NULL, found);
+}
+
+enum sg_err ach_verify_built(const struct settings *s, struct span file, struct ach_totals *found, char *why,
+                             size_t why_size)
+{
+    struct verifier v = {.file = file, .leave = verify_leave_of(s), .why = why, .why_size = why_size};
+    return verify(&v, &s->shard, found);
 }

@@ -39,4 +39,9 @@ unsigned verify_leave_of(const struct settings *s);
 MUST_USE enum sg_err ach_verify(struct span file, unsigned leave, struct ach_totals *found, char *why,
                                 size_t why_size);
 
+/* Verify a file that was built with these settings, as ach_verify() does with verify_leave_of(). The file must have
+ * exactly the transmission header and trailer that they ask for. Line numbers in why count from the file header. */
+MUST_USE enum sg_err ach_verify_built(const struct settings *s, struct span file, struct ach_totals *found,
+                                      char *why, size_t why_size);
+
 #endif

@@ -155,6 +155,7 @@ static void find_kinds(const struct inbound_row *f, struct span content, bool fo
     struct ach_item item;
     bool is_ours = f->found == INBOUND_RECONCILIATION;
     ach_inbound_begin(&reader);
+    ach_inbound_use_form(&reader);
     while (content.n > 0 && ach_inbound_next(&reader, &content, true, &item)) {
         enum receipt_kind kind = kind_of(&item, is_ours);
         if (kind != RECEIPT_KINDS) {

@@ -75,14 +75,17 @@ enum sg_err items_records_at(struct rows *r, const struct item_row *item, uint64
 {
     struct inbound_row f;
     struct arena arena = ARENA_INIT;
-    size_t wanted = (size_t)2 * (ACH_RECORD_SIZE + 2);
     enum sg_err err = state_inbound(r, item->inbound, &arena, &f);
+    size_t wanted = err == SG_OK ? ach_inbound_records_size(&f.read) : 0;
     bytes_clear(out);
     for (size_t before = 1; err == SG_OK && out->n < wanted && out->n != before;) {
         before = out->n;
         err = state_inbound_read(r, &f, offset + out->n, out);
     }
     out->n = out->n < wanted ? out->n : wanted;
+    if (err == SG_OK) {
+        ach_inbound_records(&f.read, out);
+    }
     arena_release(&arena);
     return err;
 }

@@ -347,6 +347,9 @@ static enum sg_err resume(struct returns_read *read, const struct inbound_row *f
     if (err == SG_OK) {
         ach_inbound_resume(reader, &f->read, span_bytes(&front), span_bytes(&batch));
     }
+    if (err == SG_OK && read->level >= LEVEL_FORM) {
+        ach_inbound_use_form(reader);
+    }
     bytes_release(&front);
     bytes_release(&batch);
     return err;

@@ -335,6 +335,20 @@ static bool time_of(const char *text, const struct zone *zone, int64_t *out_ms)
     return true;
 }
 
+/* Print the reason for each refused payment on standard error. */
+static enum cli_exit note_refused(struct building *b)
+{
+    enum cli_exit status = scratch_rewind(b->cli, b->notes);
+    for (json_t *row; status == CLI_DONE && (row = next_refused(b, &status)) != NULL; json_decref(row)) {
+        struct bytes text = BYTES_NONE;
+        table_cell(json_object_get(row, "reason"), CELL_TEXT, &text);
+        cli_note(b->cli, "line %" JSON_INTEGER_FORMAT ": payment refused: " SPAN_FMT,
+                 json_integer_value(json_object_get(row, "line")), SPAN_ARG(span_bytes(&text)));
+        bytes_release(&text);
+    }
+    return status;
+}
+
 static enum cli_exit show(struct building *b)
 {
     struct cli *c = b->cli;
@@ -360,9 +374,8 @@ static enum cli_exit show(struct building *b)
     json_t *document = json_pack("{s:i,s:O,s:I,s:o}", "v", 1, "files", b->files, "left_for_another_day",
                                  (json_int_t)b->counts[FATE_LATER], "left_out", left_out);
     CHECK(document != NULL);
-    if (!are_files_shown) {
-        status = cli_show_long(c, document, lists, sizeof lists / sizeof lists[0]);
-    }
+    status =
+        are_files_shown ? note_refused(b) : cli_show_long(c, document, lists, sizeof lists / sizeof lists[0]);
     /* These two outputs have no place for it. */
     if ((are_files_shown || c->args.output == OUTPUT_JSONL || c->args.output == OUTPUT_CSV) &&
         lacking + b->counts[FATE_FOLDED] > 0) {

@@ -63,8 +63,7 @@ enum cli_exit ach_input_open(const struct cli *c, const char *path, struct ach_i
 {
     *out = (struct ach_input){.cli = c};
     enum cli_exit status = input_open(c, path, &out->input);
-    const struct span *all = &out->input.all;
-    if (status == CLI_DONE && all->n >= 4 && memcmp(all->p, "MTAx", 4) == 0) { /* "101", encoded. */
+    if (status == CLI_DONE && ach_is_base64(out->input.all)) {
         status = decode(out);
     }
     ach_input_rewind(out);

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "shard/ach/format/form.h"
 #include "supervisor/cli/verbs.h"
 
 #define COPY_BYTES (64u << 10)
@@ -154,6 +155,43 @@ static enum cli_exit copy(const struct cli *c, int fd, struct input *in)
     return status == CLI_DONE && !is_end ? scratch_fail(c, strerror(error)) : status;
 }
 
+static enum cli_exit convert_large(const struct cli *c, enum charset charset, struct input *in)
+{
+    struct bytes text = BYTES_NONE;
+    FILE *scratch = scratch_open(c);
+    if (scratch == NULL) {
+        return CLI_FAILED;
+    }
+    for (struct span rest = in->all; rest.n > 0; bytes_clear(&text)) {
+        charset_decode(charset, &rest, COPY_BYTES, &text);
+        (void)fwrite(text.p, 1, text.n, scratch); /* input_replace() reports an error. */
+        input_passed(in, in->all.n - rest.n);
+    }
+    enum cli_exit status = input_replace(c, in, scratch);
+    (void)fclose(scratch);
+    bytes_release(&text);
+    return status;
+}
+
+/* Convert the input to UTF-8. A NACHA file stays as it is, because its reader counts columns in the file's encoding. */
+static enum cli_exit convert(const struct cli *c, struct input *in)
+{
+    enum charset charset = charset_detect(in->all);
+    struct bytes text = BYTES_NONE;
+    struct span rest = in->all;
+    if (charset == CHARSET_ASCII || ach_form_is_nacha(in->all)) {
+        return CLI_DONE;
+    }
+    if (in->all.n > INPUT_SMALL_BYTES) {
+        return convert_large(c, charset, in);
+    }
+    charset_decode(charset, &rest, rest.n, &text);
+    input_close(in);
+    in->memory = text;
+    in->all = span_bytes(&text);
+    return CLI_DONE;
+}
+
 static enum cli_exit open_input(const struct cli *c, const char *path, bool is_copied, struct input *out)
 {
     struct stat st;
@@ -170,6 +208,7 @@ static enum cli_exit open_input(const struct cli *c, const char *path, bool is_c
     if (!is_stdin) {
         (void)close(fd);
     }
+    status = status == CLI_DONE ? convert(c, out) : status;
     if (status != CLI_DONE) {
         input_close(out);
     }

@@ -27,8 +27,8 @@ struct input {
     size_t dropped_bytes;
 };
 
-/* path "-": standard input. That, and any other pipe, is copied first, up to INPUT_SIZE_MAX_BYTES. Not done: why was said, and out is
- * empty. */
+/* path "-": standard input. That, and any other pipe, is copied first, up to INPUT_SIZE_MAX_BYTES. Text in UTF-16 or EBCDIC is
+ * converted to UTF-8, unless it is a NACHA file. Not done: why was said, and out is empty. */
 enum cli_exit input_open(const struct cli *c, const char *path, struct input *out);
 /* The same, but a file is copied too, so that no other program can change it between two passes. */
 enum cli_exit input_open_copy(const struct cli *c, const char *path, struct input *out);

@@ -5,13 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/charset.h"
 #include "proto/base/limits.h"
 #include "proto/base/mem.h"
 #include "supervisor/input/json_split.h"
 
 /* Of a line, where the new routing number stands (FedACH directory, positions 27 to 35). */
 #define ABA_SIZE 9
+#define OFFICE_AT 9
 #define NEW_AT 26
+#define RECORD_SIZE 155
 #define LINE_SIZE_MIN (NEW_AT + ABA_SIZE)
 
 static void add(struct participant_table *t, struct aba rdfi, struct span now)
@@ -27,22 +30,61 @@ static void add(struct participant_table *t, struct aba rdfi, struct span now)
     t->rows[t->count++] = row;
 }
 
+static struct span without_padding(struct span text)
+{
+    while (text.n > 0 && (text.p[0] == ' ' || text.p[0] == '\t' || text.p[0] == 0)) {
+        text = span_of(text.p + 1, text.n - 1);
+    }
+    return text;
+}
+
+/* Take the records of a line, which may be many. Return the place of the first bad one, from 1, or 0. */
+static size_t read_records(struct span line, struct participant_table *t)
+{
+    for (size_t place = 1; (line = without_padding(line)).n > 0; place++) {
+        struct aba rdfi;
+        size_t size = line.n < RECORD_SIZE ? line.n : RECORD_SIZE;
+        /* Without line endings, only the office code shows that a record begins here. */
+        if (size < LINE_SIZE_MIN || aba_parse(span_of(line.p, ABA_SIZE), &rdfi, NULL) != SG_OK ||
+            (place > 1 && line.p[OFFICE_AT] != 'O' && line.p[OFFICE_AT] != 'B')) {
+            return place;
+        }
+        add(t, rdfi, span_of(line.p + NEW_AT, ABA_SIZE));
+        line = span_of(line.p + size, line.n - size);
+    }
+    return 0;
+}
+
+static struct span take_line(struct span *text)
+{
+    size_t size = 0;
+    while (size < text->n && text->p[size] != '\r' && text->p[size] != '\n') {
+        size++;
+    }
+    struct span line = span_of(text->p, size);
+    size += size < text->n && text->p[size] == '\r' ? 1 : 0;
+    size += size < text->n && text->p[size] == '\n' ? 1 : 0;
+    *text = span_of(text->p + size, text->n - size);
+    return line;
+}
+
 static enum sg_err read_lines(struct span text, struct participant_table *t, char *why, size_t why_size)
 {
-    for (size_t line = 1; text.n > 0; line++) {
-        const uint8_t *end = memchr(text.p, '\n', text.n);
-        size_t size = end == NULL ? text.n : (size_t)(end - text.p);
-        size_t n = size > 0 && text.p[size - 1] == '\r' ? size - 1 : size;
-        struct aba rdfi;
-        if (n > 0 && (n < LINE_SIZE_MIN || aba_parse(span_of(text.p, ABA_SIZE), &rdfi, NULL) != SG_OK)) {
-            (void)snprintf(why, why_size, "line %zu is not a FedACH participant record", line);
+    for (size_t number = 1; text.n > 0; number++) {
+        struct span line = take_line(&text);
+        bool is_transmission = line.n >= 2 && line.n < RECORD_SIZE && memcmp(line.p, "$$", 2) == 0;
+        size_t bad = is_transmission ? 0 : read_records(line, t);
+        if (bad == 1) {
+            (void)snprintf(why, why_size, "line %zu is not a FedACH participant record", number);
             return SG_INVALID;
         }
-        if (n > 0) {
-            add(t, rdfi, span_of(text.p + NEW_AT, ABA_SIZE));
+        if (bad > 1) {
+            (void)snprintf(why, why_size,
+                           "line %zu is longer than %d characters, and its record %zu is not a FedACH "
+                           "participant record. Download the directory again",
+                           number, RECORD_SIZE, bad);
+            return SG_INVALID;
         }
-        size += end == NULL ? 0 : 1;
-        text = span_of(text.p + size, text.n - size);
     }
     return SG_OK;
 }
@@ -134,11 +176,14 @@ static int by_rdfi(const void *a, const void *b)
 
 enum sg_err participants_read(struct span text, struct participant_table *out, char *why, size_t why_size)
 {
+    struct bytes converted = BYTES_NONE;
+    text = charset_plain(text, &converted);
     size_t at = skip_blanks(text, 0);
     *out = (struct participant_table){.count = 0};
     bool is_json = at < text.n && (text.p[at] == '{' || text.p[at] == '[');
     enum sg_err err = is_json ? read_json(span_of(text.p + at, text.n - at), out, why, why_size)
                               : read_lines(text, out, why, why_size);
+    bytes_release(&converted);
     if (err == SG_OK && out->count == 0) {
         (void)snprintf(why, why_size, "the file is empty");
         err = SG_INVALID;

@@ -1,5 +1,6 @@
 /* The Federal Reserve's directory of ACH participants as a table, from either form in which it is given: the FedACH
- * text (a line of fixed width for each) and the JSON of its download. Pure. */
+ * text (a line of fixed width for each) and the JSON of its download. Either may be in any encoding of
+ * proto/base/charset.h, with any line ending or none. Pure. */
 #ifndef SUPERVISOR_DAEMON_JOBS_PARTICIPANTS_READ_H
 #define SUPERVISOR_DAEMON_JOBS_PARTICIPANTS_READ_H
 

@@ -351,7 +351,7 @@ json_t *view_file_verify(struct view *v, struct span file)
         parsed = true; /* Its bytes are a text made of the row of another file. */
     } else if (rebuilt) {
         why[0] = '\0';
-        parsed = ach_verify(span_bytes(&data), verify_leave_of(&settings), &totals, why, sizeof why) == SG_OK;
+        parsed = ach_verify_built(&settings, span_bytes(&data), &totals, why, sizeof why) == SG_OK;
         check_line(checks, "the file parses, with correct counts, entry hash, totals and blocking", parsed,
                    why);
     }
