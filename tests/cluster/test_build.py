@@ -89,7 +89,9 @@ def test_each_payment_has_its_outcome():
         told = json.loads(build(c, payments, MONDAY.replace(minute=15), ("-o", "json", "--trace", 77), status=1).stdout)
         same([t["outcome"] for t in told["transfers"]], ["in_file", "later", "other_shard", "refused"], "outcomes")
         same([told["transfers"][0][key] for key in ("file", "trace")], [f"ACH-{A}-20261130-SD1-A.ach", "0000077"], "where")
-        check("payments left out of the files: 2;" in build(c, payments[:3]).stderr, "people hear of those that are left out")
+        said = build(c, payments[:3]).stderr
+        check("payments left out of the files: 2;" in said, "people hear of those that are left out")
+        check(": payment refused: " in said, "a refusal has its reason on standard error: " + said)
         check("other_shard" in build(c, payments[:3], more=("--out", "out")).stdout, "and see them beside the files")
         twice = json.loads(build(c, [payments[0]] * 2, more=("-o", "json")).stdout)
         same([[t["outcome"] for t in twice["transfers"]], twice["files"][0]["entries"]], [["in_file", "folded"], 1], "an id twice")

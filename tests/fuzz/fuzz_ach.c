@@ -137,7 +137,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     judged = ach_verify(file, VERIFY_ALL, &totals, why, sizeof why);
     read = ach_parse(file, &a, &parsed, why, sizeof why);
     CHECK_IMPLIES(judged == SG_OK, read == SG_OK);
-    if (size > 0 && data[0] != 'M' &&
+    if (size > 0 && !ach_is_base64(file) &&
         memchr(data, '\n', size) != NULL) { /* Neither in base64 nor without lines. */
         walk_beside(file, read == SG_OK ? &parsed : NULL, why);
     }

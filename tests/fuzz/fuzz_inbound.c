@@ -37,13 +37,17 @@ static struct span part(struct span file, uint64_t from, size_t size)
 }
 
 /* again: behind each item somebody else goes on. */
-static struct digest read_in_pieces(struct span file, size_t piece, bool again, struct reading *out)
+static struct digest read_in_pieces(struct span file, bool uses_form, size_t piece, bool again,
+                                    struct reading *out)
 {
     struct ach_inbound r;
     struct ach_item item;
     *out = (struct reading){.line = 0};
     digester_init(&out->items);
     ach_inbound_begin(&r);
+    if (uses_form) {
+        ach_inbound_use_form(&r);
+    }
     r.strict = (uint32_t)file.n & SLIPS_ALL;
     for (size_t at = 0; at < file.n || at == 0; at += piece) {
         bool is_last = file.n - at <= piece;
@@ -81,8 +85,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint64_t entries = 0;
 
     fuzz_begin();
-    struct digest items = read_in_pieces(file, size + 1, false, &whole);
-    CHECK(is_same(items, read_in_pieces(file, 1 + size % 97, false, &cut)));
+    struct digest legacy = read_in_pieces(file, false, size + 1, false, &whole);
+    CHECK(is_same(legacy, read_in_pieces(file, false, 1 + size % 97, false, &cut)));
+    struct digest items = read_in_pieces(file, true, size + 1, false, &whole);
+    CHECK(is_same(items, read_in_pieces(file, true, 1 + size % 97, false, &cut)));
     bool is_ach = size >= 3 && memcmp(data, "101", 3) == 0;
     if (is_ach && ach_parse(file, &a, &parsed, why, sizeof why) == SG_OK) {
         for (size_t i = 0; i < parsed.batches_count; i++) {
@@ -90,7 +96,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
         CHECK(whole.entries <= entries);
         CHECK(whole.entries + whole.unreadable >= entries);
-        CHECK(is_same(items, read_in_pieces(file, size + 1, true, &cut)));
+        CHECK(is_same(items, read_in_pieces(file, true, size + 1, true, &cut)));
     }
     arena_release(&a);
     return 0;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "proto/level.h"
+#include "shard/ach/format/form.h"
 #include "shard/ach/inbound/ack.h"
 #include "shard/state/inbound/answer.h"
 #include "shard/state/inbound/inbound.h"
@@ -179,10 +180,11 @@ static enum sg_err read_text(struct rows *r, const struct inbound_row *f, struct
     return err;
 }
 
-static bool is_ach(struct span text)
+static bool is_ach(const struct settings *s, struct span text)
 {
     size_t n = sizeof ACH_BEGINS - 1;
-    return text.n >= n && span_is(span_of(text.p, n), ACH_BEGINS);
+    return s->level >= LEVEL_FORM ? ach_form_is_nacha(text)
+                                  : text.n >= n && span_is(span_of(text.p, n), ACH_BEGINS);
 }
 
 enum sg_err answer_read(struct rows *r, const struct settings *s, const struct inbound_row *f,
@@ -203,8 +205,11 @@ enum sg_err answer_read(struct rows *r, const struct settings *s, const struct i
         return SG_OK;
     }
     enum sg_err err = read_text(r, f, &text);
-    if (err == SG_OK && (is_said || !is_ach(span_bytes(&text)))) {
-        err = take_all(r, s, span_bytes(&text), a, c);
+    if (err == SG_OK && (is_said || !is_ach(s, span_bytes(&text)))) {
+        struct bytes converted = BYTES_NONE;
+        struct span all = span_bytes(&text);
+        err = take_all(r, s, s->level >= LEVEL_FORM ? charset_plain(all, &converted) : all, a, c);
+        bytes_release(&converted);
         *is_one = is_said || c->returns.answers_count > 0 || c->returns.failed.n > 0;
     }
     bytes_release(&text);

@@ -1,4 +1,5 @@
 /* Questions about what came back, and what of it goes. */
+#include "shard/ach/inbound/inbound.h"
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/inbound/returns.h"
 #include "shard/state/rows/effect.h"

@@ -207,9 +207,8 @@ static struct span line_of(struct span data, uint64_t before)
         if (before == 0 || data.n == 0) {
             return span_of(data.p, n);
         }
-        while (n < data.n && (data.p[n] == '\r' || data.p[n] == '\n')) {
-            n++;
-        }
+        n += n < data.n && data.p[n] == '\r' ? 1 : 0;
+        n += n < data.n && data.p[n] == '\n' ? 1 : 0;
         data = span_of(data.p + n, data.n - n);
     }
 }

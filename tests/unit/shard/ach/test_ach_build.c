@@ -12,6 +12,7 @@
 #include "shard/ach/build/build.h"
 #include "shard/ach/build/order.h"
 #include "shard/ach/format/parse.h"
+#include "shard/ach/import/fingerprint.h"
 #include "shard/ach/verify/verify.h"
 #include "tests/support/ach_sample.h"
 #include "shard/ach/rules/validate.h"
@@ -39,7 +40,7 @@ static struct bytes build_ok(const struct settings *s, const struct transfer *tr
     struct ach_totals found;
     char why[200] = "";
     assert_int_equal(build(s, transfers, count, &out, &totals), SG_OK);
-    if (ach_verify(span_bytes(&out), verify_leave_of(s), &found, why, sizeof why) != SG_OK) {
+    if (ach_verify_built(s, span_bytes(&out), &found, why, sizeof why) != SG_OK) {
         fail_msg("%s", why);
     }
     assert_true(ach_totals_eq(&totals, &found));
@@ -252,6 +253,58 @@ static void test_crlf(void **state)
 }
 
 /* As some banks want their files: the same records, put otherwise. */
+/* The batches that a seal records of this file are those of the plain file. */
+static void assert_same_batches(const struct bytes *file, const struct bytes *plain)
+{
+    struct arena a = ARENA_INIT;
+    struct span wanted = fingerprint_batches(span_bytes(plain), NULL, &a);
+    assert_int_equal(wanted.n, 3 * SEAL_BATCH_SIZE);
+    assert_true(span_eq(fingerprint_batches(span_bytes(file), NULL, &a), wanted));
+    arena_release(&a);
+}
+
+static void test_transmission_lines(void **state)
+{
+    static const char *const endings[] = {
+        [LINE_ENDS_LF] = "\n", [LINE_ENDS_CRLF] = "\r\n", [LINE_ENDS_NONE] = ""};
+    struct transfer transfers[ACH_SAMPLE_TRANSFERS];
+    struct ach_totals found;
+    char why[200];
+    (void)state;
+    samples(transfers);
+    for (enum line_ends ends = LINE_ENDS_LF; ends <= LINE_ENDS_NONE; ends++) {
+        struct settings *s = ach_sample_settings();
+        struct bytes wanted = BYTES_NONE;
+        int width = ends == LINE_ENDS_NONE ? ACH_RECORD_SIZE : 0;
+        s->shard.line_ends = ends;
+        struct bytes plain = build_ok(s, transfers, ACH_SAMPLE_TRANSFERS);
+        s->shard.transmission_header = span_str("HDR id='acme'");
+        s->shard.transmission_trailer = span_str("$$END");
+        struct bytes file = build_ok(s, transfers, ACH_SAMPLE_TRANSFERS);
+        bytes_printf(&wanted, "%-*s%s" SPAN_FMT "%-*s%s", width, "HDR id='acme'", endings[ends],
+                     SPAN_ARG(span_bytes(&plain)), width, "$$END", endings[ends]);
+        assert_true(span_eq(span_bytes(&file), span_bytes(&wanted)));
+        assert_same_batches(&file, &plain);
+        assert_int_equal(ach_verify(span_bytes(&file), verify_leave_of(s), &found, why, sizeof why),
+                         SG_INVALID);
+        assert_int_equal(ach_verify_built(s, span_bytes(&plain), &found, why, sizeof why), SG_INVALID);
+        assert_string_equal(why, "the transmission header is missing or differs from the setting");
+        file.n--;
+        assert_int_equal(ach_verify_built(s, span_bytes(&file), &found, why, sizeof why), SG_INVALID);
+        assert_string_equal(why, "the transmission trailer is missing or differs from the setting");
+        s->shard.base64 = true;
+        struct bytes encoded = build_ok(s, transfers, ACH_SAMPLE_TRANSFERS);
+        assert_same_batches(&encoded, &plain);
+        s->shard.transmission_trailer = span_str("9 END");
+        assert_int_equal(ach_settings_check(s, why, sizeof why), SG_INVALID);
+        assert_non_null(strstr(why, "output.transmission_trailer: could be mistaken"));
+        bytes_release(&encoded);
+        bytes_release(&file);
+        bytes_release(&plain);
+        bytes_release(&wanted);
+    }
+}
+
 static void test_outputs(void **state)
 {
     (void)state;
@@ -626,6 +679,7 @@ int main(void)
         cmocka_unit_test(test_totals),
         cmocka_unit_test(test_crlf),
         cmocka_unit_test(test_outputs),
+        cmocka_unit_test(test_transmission_lines),
         cmocka_unit_test(test_ctx),
         cmocka_unit_test(test_ctx_without_addenda),
         cmocka_unit_test(test_tel_and_prenote),

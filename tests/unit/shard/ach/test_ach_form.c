@@ -11,6 +11,7 @@
 #include "shard/ach/import/intake.h"
 #include "shard/ach/rules/validate.h"
 #include "tests/support/ach_sample.h"
+#include "tests/support/test_charset.h"
 
 #define RECORDS 10
 
@@ -39,6 +40,14 @@ static const struct form harmless[] = {
     {"Windows", "\xef\xbb\xbf", "\r\n", "\r\n\r\n\x1a\x1a", 0, false,
      "1:characters 11:record-length 12:record-length "},
     {"a transmission header", "$$ADD ID=ACME BID='NWFACH'\n", "\n", "\n", 0, false, "1:record-order "},
+    {"other transmission lines", "/*LOGON ACME\r\nHDR 1\r\n", "\r\n", "\r\n/*EOF\r\n", 0, false,
+     "1:record-order 2:record-order 13:record-order "},
+    {"a trailer without endings", "", "", "$$END", 0, false, "11:record-order "},
+    {"NEL", "", "\x85", "\x85", 0, false, "1:line-end "},
+    {"NEL in UTF-8", "", "\xc2\x85", "\xc2\x85", 0, false, "1:line-end "},
+    {"CR CR LF", "", "\r\r\n", "\r\r\n", 0, false, NULL},
+    {"padded records without endings", "", "      ", "      ", 0, false, NULL},
+    {"tabs behind column 94", "", "\t\n", "\n", 0, false, NULL},
     {"trimmed lines", "", "\n", "\n", 0, true, "1:record-length 5:record-length "},
     {"blanks behind column 94", "", "  \n", "\n", 0, false, NULL},
     {"double spacing", "", "\n\n", "\n", 0, false, NULL},
@@ -161,6 +170,77 @@ static void test_the_payments_are_the_same(void **state)
     bytes_release(&clean);
 }
 
+static void note_first_text(void *told, const struct ach_finding *f)
+{
+    if (((struct bytes *)told)->n == 0) {
+        bytes_append(told, f->text, strlen(f->text) + 1);
+    }
+}
+
+static void assert_same_in_encoding(struct span clean, const struct form *form, enum test_charset charset)
+{
+    struct bytes plain = save(clean, form);
+    struct bytes file = test_charset_encode(span_bytes(&plain), charset);
+    struct bytes told = BYTES_NONE;
+    struct arena a = ARENA_INIT;
+    struct ach_intake wanted;
+    struct ach_intake in;
+    assert_true(ach_form_is_nacha(span_bytes(&file)));
+    assert_int_equal(take(clean, &a, &wanted, &told), SG_OK);
+    if (take(span_bytes(&file), &a, &in, &told) != SG_OK) {
+        fail_msg("%s in encoding %d: " SPAN_FMT, form->name, (int)charset, SPAN_ARG(span_bytes(&told)));
+    }
+    assert_true(span_eq(in.transfers[0].id, wanted.transfers[0].id));
+    assert_true(span_eq(in.transfers[0].metadata, wanted.transfers[0].metadata));
+    assert_true(span_eq(in.transfers[0].name, wanted.transfers[0].name));
+    for (size_t piece = 1; piece < 200; piece += 13) {
+        struct ach_check check;
+        ach_check_begin(&check, DAY_NONE, note_first_text, &told);
+        for (size_t at = 0; at < file.n; at += piece) {
+            ach_check_feed(&check, span_of(file.p + at, file.n - at < piece ? file.n - at : piece));
+        }
+        ach_check_end(&check);
+        assert_int_equal(check.total.credit, 12345);
+        assert_non_null(strstr((const char *)told.p, charset == TEST_EBCDIC ? "EBCDIC" : "UTF-16"));
+        bytes_release(&told);
+    }
+    arena_release(&a);
+    bytes_release(&file);
+    bytes_release(&plain);
+}
+
+static void test_every_form_is_read_in_every_encoding(void **state)
+{
+    struct bytes clean = clean_file();
+    (void)state;
+    for (size_t i = 0; i < sizeof harmless / sizeof harmless[0]; i++) {
+        bool is_ascii = (uint8_t)harmless[i].before[0] < 0x80 && (uint8_t)harmless[i].ending[0] < 0x80;
+        for (enum test_charset c = TEST_UTF16_LE; c < TEST_CHARSETS && is_ascii; c++) {
+            assert_same_in_encoding(span_bytes(&clean), &harmless[i], c);
+        }
+    }
+    bytes_release(&clean);
+}
+
+static void test_a_file_padded_with_nuls_is_read_and_reported(void **state)
+{
+    struct bytes file = clean_file();
+    struct bytes told = BYTES_NONE;
+    struct arena a = ARENA_INIT;
+    struct ach_intake in;
+    struct ach_check check;
+    (void)state;
+    memset(file.p + (size_t)5 * ACH_RECORD_SIZE - 39, 0, 39);
+    memset(bytes_extend(&file, 84), 0, 84);
+    assert_int_equal(take(span_bytes(&file), &a, &in, &told), SG_OK);
+    ach_check_begin(&check, DAY_NONE, note, &told);
+    ach_check_feed(&check, span_bytes(&file));
+    ach_check_end(&check);
+    assert_told("NULs", &told, "5:characters 10:record-length ");
+    arena_release(&a);
+    bytes_release(&file);
+}
+
 static void test_what_may_hide_or_shift_a_field_is_refused_at_its_line(void **state)
 {
     static const struct {
@@ -174,6 +254,8 @@ static void test_what_may_hide_or_shift_a_field_is_refused_at_its_line(void **st
         {"Ctrl-Z within a name", 3, 56, 1, "\x1a", "4:characters "},
         {"a line break within a name", 3, 56, 0, "\r", "4:record-length "},
         {"a record behind Ctrl-Z", 10, 94, 0, "\n\x1a\n1", "13:record-length "},
+        {"an entry behind a trailer", 10, 94, 0, "\n$$END\n622", "13:record-length "},
+        {"an accented letter", 3, 56, 1, "\xc3\x84", "4:characters "},
         {"a transmission header within the file", 2, 94, 0, "\n$$ADD", "4:record-length "},
         {"half a creation time", 1, 29, 2, "09", "2:characters "},
         {"the file control is cut within its totals", 5, 50, 44, "", "6:record-length "},
@@ -222,7 +304,7 @@ static void note_text(void *told, const struct ach_finding *f)
 
 static void test_a_line_of_the_wrong_length_is_explained(void **state)
 {
-    static const char *const rows[][2] = {{"\n$$END\n", "only filler records (all nines)"},
+    static const char *const rows[][2] = {{"\n0 END\n", "only filler records (all nines)"},
                                           {"\nM\xc3\x84RA\n", "column 2 is not printable"}};
     struct bytes clean = clean_file();
     (void)state;
@@ -245,7 +327,15 @@ static void test_a_line_of_the_wrong_length_is_explained(void **state)
 
 static void test_other_files_are_not_taken_for_nacha(void **state)
 {
-    static const char *const others[] = {"", "\n\n", "\xef\xbb\xbf{\"id\":\"101\"}", "$$ADD\n", " 101", "10"};
+    static const char *const others[] = {"",
+                                         "\n\n",
+                                         "\xef\xbb\xbf{\"id\":\"101\"}",
+                                         "$$ADD\n",
+                                         " 101",
+                                         "10",
+                                         "id,amount\n101,25.00\n",
+                                         "101;25,00\n",
+                                         "Payroll\n1017 GOLDIE\n"};
     (void)state;
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         assert_false(ach_form_is_nacha(span_str(others[i])));
@@ -257,6 +347,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_records_are_the_same_in_pieces_of_any_size),
         cmocka_unit_test(test_the_payments_are_the_same),
+        cmocka_unit_test(test_every_form_is_read_in_every_encoding),
+        cmocka_unit_test(test_a_file_padded_with_nuls_is_read_and_reported),
         cmocka_unit_test(test_what_may_hide_or_shift_a_field_is_refused_at_its_line),
         cmocka_unit_test(test_a_line_of_the_wrong_length_is_explained),
         cmocka_unit_test(test_a_trimmed_file_control_has_all_its_totals),

@@ -81,7 +81,7 @@ static void check_of_something_else(void **state)
     } rows[] = {
         {"id,amount\n1,2500\n2,100\n", "this is not a NACHA file"},
         {"{\"id\": 1}\n", "this is not a NACHA file"},
-        {"\xff\xfe\x31", "saved as UTF-16"},
+        {"\x1f\x8b\x08", "encrypted, compressed"},
     };
     struct cli_run *f = *state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {

@@ -383,8 +383,8 @@ static const char full[] =
     "    missed_window: upload_late_until 17:00\n"
     "    file_name: \"X-{routing_number}-{date}-{modifier}\"\n    output: {line_ends: crlf, encoding: "
     "base64, filler: "
-    "false}\n"
-    "    limits: {max_lines: 1000, max_file_cents: 999, same_day_max_cents: 0}\n    balanced: true\n"
+    "FALSE, transmission_header: \"$$ADD BID='A, B'\", transmission_trailer: $$END}\n    apply_nocs: True\n"
+    "    limits: {max_lines: 1000, max_file_cents: 999, same_day_max_cents: 0}\n    balanced: Yes\n"
     "    same_day_deadline: \"16:00\"\n    text: keep\n    foreign_batches: pass\n    probe_before: 30m\n    "
     "reference: REF 7\n"
     "    prenote_wait: 2\n    lead_days: {credit: 0}\n    max_ahead: 60d\n    hold: [acme]\n"
@@ -463,7 +463,9 @@ static void reads_every_key(void **state)
     assert_int_equal(s->missed, MISSED_UPLOAD_LATE_UNTIL);
     assert_int_equal(s->late_until_minute, 17 * 60);
     assert_int_equal(s->line_ends, LINE_ENDS_CRLF);
-    assert_true(s->base64 && s->without_filler);
+    assert_true(s->base64 && s->without_filler && s->apply_nocs);
+    assert_true(span_is(s->transmission_header, "$$ADD BID='A, B'"));
+    assert_true(span_is(s->transmission_trailer, "$$END"));
     assert_int_equal(s->prenote_wait_days, 2);
     assert_int_equal(s->credit_later_days, 2);
     assert_int_equal(s->debit_later_days, 0);

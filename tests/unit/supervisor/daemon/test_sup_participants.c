@@ -13,6 +13,7 @@
 
 #include "proto/base/logger.h"
 #include "supervisor/daemon/jobs/participants.h"
+#include "tests/support/test_charset.h"
 #include "tests/support/test_dir.h"
 #include "tests/support/test_loop.h"
 #include "tests/support/test_mutate.h"
@@ -58,6 +59,37 @@ static void both_forms_say_the_same(void **state)
     }
 }
 
+static void assert_reads_two(struct span text)
+{
+    struct participant_table t;
+    char why[256] = "";
+    if (participants_read(text, &t, why, sizeof why) != SG_OK) {
+        fail_msg("%s", why);
+    }
+    assert_two(&t);
+    participants_release(&t);
+}
+
+static void it_is_read_however_it_was_saved(void **state)
+{
+    static const char *const forms[][3] = {
+        {"", "\r", "\r"},   {"", "", ""},          {"", "", "\n"},           {"\n", "  \n \n", "\x1a"},
+        {"", "\r\r\n", ""}, {"$$ADD\n", "\n", ""}, {"", "\r\n", "\r\n\x1a"}, {"\xef\xbb\xbf", "\n", "\n"}};
+    (void)state;
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+        struct bytes text = BYTES_NONE;
+        bytes_printf(&text, "%s%.155s%s%.155s%s", forms[i][0], lines, forms[i][1], strchr(lines, '\n') + 1,
+                     forms[i][2]);
+        assert_reads_two(span_bytes(&text));
+        for (enum test_charset c = TEST_UTF16_LE; c < TEST_CHARSETS && text.p[0] < 0x80; c++) {
+            struct bytes encoded = test_charset_encode(span_bytes(&text), c);
+            assert_reads_two(span_bytes(&encoded));
+            bytes_release(&encoded);
+        }
+        bytes_release(&text);
+    }
+}
+
 static void what_is_no_directory_is_refused(void **state)
 {
     static const struct {
@@ -67,6 +99,7 @@ static void what_is_no_directory_is_refused(void **state)
         {"\n\n", "the file is empty"},
         {"021000021" FRB "022824000000000" REST "\n0114015", "line 2 is not a FedACH participant"},
         {"021000022" FRB "022824000000000" REST "\n", "line 1 is not a FedACH participant"},
+        {"021000021" FRB "022824000000000" REST "0114015", "its record 2 is not a FedACH participant"},
         {"routing number,name\n", "line 1 is not a FedACH participant"},
         {"{\"fedACHParticipants\":{\"response\":{\"code\":200}", "not a JSON list"},
         {"{\"fedACHParticipants\":{\"response\":{\"code\":401}}}", "not a JSON list"},
@@ -302,6 +335,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(both_forms_say_the_same),
+        cmocka_unit_test(it_is_read_however_it_was_saved),
         cmocka_unit_test(what_is_no_directory_is_refused),
         cmocka_unit_test(any_bytes_are_survived),
         cmocka_unit_test(a_long_document_is_read_piece_by_piece),
