@@ -54,7 +54,6 @@ static const struct wire_field submit_fields[] = {
     {7, WIRE_MANY, AT(submit.submitters), 0, REQUEST_TRANSFERS_MAX, &submitter_message,
      AT(submit.submitters_count)},
     {80, WIRE_SPAN, AT(submit.batches), 0, (size_t)REQUEST_TRANSFERS_MAX *BATCH_PRINT_SIZE},
-    {81, WIRE_SPAN, AT(submit.units), 0, (size_t)REQUEST_TRANSFERS_MAX * 4},
 };
 static const struct wire_field rekey_fields[] = {
     {1, WIRE_U32, AT(rekey.key), 1, KEYS_MAX},
@@ -333,6 +332,7 @@ static const struct wire_field seal_fields[] = {
     {30, WIRE_SPAN, SEAL_AT(stream), 0, STREAM_NAME_SIZE_MAX},
     {31, WIRE_U32, SEAL_AT(trace_last), 0, TRACE_SEQUENCE_MAX},
     {32, WIRE_SPAN, SEAL_AT(batches), 0, (int64_t)SEAL_BATCHES_MAX *SEAL_BATCH_SIZE},
+    {43, WIRE_I64, SEAL_AT(covered), 0, FILE_CENTS_MAX},
 };
 
 /* A body's members lie in struct command itself. */
@@ -422,7 +422,8 @@ struct file_totals seal_control(const struct command_seal *s)
     if (s->offsets_count > 0) {
         t.entries += s->offsets_count;
         t.hash = (t.hash + s->offsets_hash) % ENTRY_HASH_MODULUS;
-        t.debit.n = t.credit.n = s->totals.debit.n + s->totals.credit.n; /* Of twelve digits at most each. */
+        /* Of twelve digits at most each. */
+        t.debit.n = t.credit.n = s->totals.debit.n + s->totals.credit.n - s->covered.n;
     }
     return t;
 }

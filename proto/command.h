@@ -123,6 +123,8 @@ struct command_seal {
      * out, and the sum over their receiving banks. From LEVEL_BALANCED on. */
     uint32_t offsets_count;
     uint64_t offsets_hash;
+    /* The debits, and equal credits, of members that balance each other and get no offset. From LEVEL_AS_SUBMITTED on. */
+    struct cents covered;
     struct span stream;  /* Whose payments it has; empty: the shard has no streams. From LEVEL_STREAMS on. */
     struct span batches; /* SEAL_BATCH_SIZE bytes each. From LEVEL_STATUS on. */
     /* Transfer sequence numbers in the file's order; in_steps: the first ones, SEAL_STEPs name the rest. */
@@ -267,8 +269,6 @@ struct command {
             size_t submitters_count;
             /* BATCH_PRINT_SIZE bytes of each: the fingerprint of its NACHA batch, or zeros. Empty: none has one. */
             struct span batches;
-            /* 4 bytes of each: if it starts a balanced batch, the number of entries in that. Empty: none does. */
-            struct span units;
         } submit;
         struct {
             uint32_t key;         /* With which the ciphers were made. */

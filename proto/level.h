@@ -193,6 +193,9 @@
 /* A payment's status decides which repair commands it allows, and waiting payments are checked again when a file is built. */
 #define LEVEL_STATUS 3u
 
+/* A submitted NACHA file reaches the bank with its header fields, payment types, mixed batches, offsets and reversals. */
+#define LEVEL_AS_SUBMITTED 3u
+
 /* Journals mark their end, and a replica whose journal lacks that mark compares its log with the other voters'. */
 #define LEVEL_END_MARK 3u
 

@@ -28,6 +28,17 @@ const char *account_type_name(enum account_type type);
 enum side side_parse(struct span text);
 enum account_type account_type_parse(struct span text);
 
+/* How an entry of a submitted NACHA file is changed on its way to the bank. The bits are stored: append only. */
+enum rewrite {
+    REWRITE_CASE = 1,         /* A name or the description is put in upper case. */
+    REWRITE_COMPANY_NAME = 2, /* The originator's takes its place. */
+    REWRITE_COMPANY_DATA = 4, /* It was blank, and the originator's is filled in. */
+    REWRITE_ODFI = 8,
+    REWRITE_OFFSET_MOVED = 16, /* The entry is an offset, and gets a CCD batch of its own. */
+    REWRITE_SPLIT = 32,        /* Its mixed batch is split by side, so that each half can get an offset. */
+    REWRITE_DATE = 64          /* Its effective date is none, or no banking day. */
+};
+
 /* The values are the numbers in transfer.proto. They are sent in rejections. */
 enum transfer_field {
     FIELD_NONE,
@@ -93,7 +104,31 @@ static inline enum transfer_field transfer_original_field(const struct transfer 
                                : FIELD_AFTER_PRENOTE;
 }
 
-/* Return the JSON key of that field. */
+/* Return true if t's texts are taken as other software wrote them: it is an entry of a submitted NACHA file, or may have
+ * inherited them from one. */
+static inline bool transfer_may_be_foreign(const struct transfer *t)
+{
+    return t->from_file || transfer_original(t).n > 0;
+}
+
+/* Return true if t is an entry of a REVERSAL batch in a submitted NACHA file. It has reverses only if the leader has
+ * found its original. */
+static inline bool transfer_is_file_reversal(const struct transfer *t)
+{
+    return t->from_file && span_is(t->entry_description, "REVERSAL");
+}
+
+/* Return the id of an entry of a submitted NACHA file without its place there: what the ids of all its entries share. */
+static inline struct span transfer_file_prefix(const struct transfer *t)
+{
+    struct span prefix = t->id;
+    while (prefix.n > 0 && prefix.p[prefix.n - 1] != '-') {
+        prefix.n--;
+    }
+    return prefix;
+}
+
+/* Return the JSON key of transfer_original_field(). */
 const char *transfer_original_key(const struct transfer *t);
 
 /* No prenote, and no money moves: only its addenda are meant. */

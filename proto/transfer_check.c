@@ -141,7 +141,12 @@ static bool text_is(struct span s, const char *name, bool *same_case)
 
 static bool is_reversal(const struct transfer *t, const struct why *w)
 {
-    return t->reverses.n > 0 && w->level >= LEVEL_REVERSAL;
+    return (t->reverses.n > 0 && w->level >= LEVEL_REVERSAL) || transfer_is_file_reversal(t);
+}
+
+static bool is_foreign(const struct transfer *t, const struct why *w)
+{
+    return w->level >= LEVEL_AS_SUBMITTED && transfer_may_be_foreign(t);
 }
 
 /* Descriptions to which the rules give a meaning must be in upper case. */
@@ -373,10 +378,11 @@ static bool check_terminal_state(const struct transfer *t, struct why *w)
     return true;
 }
 
-/* Some have the payment type in the same two positions. */
+/* Some have the payment type in the same two positions. In a NACHA file it may be any text, or blank. */
 static bool check_discretionary(const struct transfer *t, struct why *w)
 {
-    if (t->discretionary.n > 0 && w->rules->payment_type != SEC_NEVER) {
+    if (t->discretionary.n > 0 && w->rules->payment_type != SEC_NEVER &&
+        (t->payment_type != 0 || !is_foreign(t, w))) {
         return rejection_add(w->r, FIELD_DISCRETIONARY,
                              "discretionary is not allowed with %s, which uses that field for payment_type",
                              sec_name(t->sec));
@@ -387,7 +393,7 @@ static bool check_discretionary(const struct transfer *t, struct why *w)
 static bool check_payment_type(const struct transfer *t, struct why *w)
 {
     if (t->payment_type == 0) {
-        return w->rules->payment_type != SEC_MUST ||
+        return w->rules->payment_type != SEC_MUST || is_foreign(t, w) ||
                rejection_add(w->r, FIELD_PAYMENT_TYPE, "payment_type is missing: %s needs R or S",
                              sec_name(t->sec));
     }
@@ -439,7 +445,7 @@ static bool check_original(const struct transfer *t, struct why *w)
     if (!check_required_text(field, original, TRANSFER_ID_SIZE_MAX, w)) {
         return false;
     }
-    bool may_wait = t->after_prenote.n + t->corrects.n > 0;
+    bool may_wait = t->after_prenote.n + t->corrects.n > 0 || t->from_file;
     if (t->prenote || (!may_wait && !day_is_none(t->effective_date))) {
         return rejection_add(w->r, t->prenote ? FIELD_PRENOTE : FIELD_EFFECTIVE_DATE,
                              "%s: not allowed with %s, because such a payment %s",
@@ -486,6 +492,31 @@ static bool check_consent(const struct transfer *t, struct why *w)
                          "present again");
 }
 
+static bool check_from_file(const struct transfer *t, struct why *w)
+{
+    bool has_places = (t->batch_first | t->unit_first | t->unit_size) != 0;
+    bool has_fields =
+        t->from_file || has_places || t->rewritten != 0 || t->descriptive_date.n + t->company_data.n > 0;
+    if (!has_fields) {
+        return true;
+    }
+    if (w->level < LEVEL_AS_SUBMITTED) {
+        return rejection_add(
+            w->r, FIELD_FROM_FILE,
+            "the NACHA file was read for format version 3, which this shard does not have yet "
+            "(see 'shardgate upgrade status'). Submit the file again");
+    }
+    bool is_placed =
+        t->unit_first == 0 ? t->unit_size == 0 : t->unit_size > 1 && t->batch_first >= t->unit_first;
+    bool is_allowed = t->from_file || (!has_places && t->descriptive_date.n == 0 && is_foreign(t, w));
+    return (is_placed && is_allowed && t->descriptive_date.n <= DESCRIPTIVE_DATE_SIZE_MAX &&
+            t->company_data.n <= COMPANY_DISCRETIONARY_SIZE_MAX && span_is_printable(t->descriptive_date) &&
+            span_is_printable(t->company_data)) ||
+           rejection_add(
+               w->r, FIELD_FROM_FILE,
+               "the payment has invalid batch fields. Only an entry of a submitted NACHA file can have them");
+}
+
 static bool check_metadata(const struct transfer *t, struct why *w)
 {
     if (t->metadata.n > TRANSFER_METADATA_SIZE_MAX) {
@@ -506,7 +537,7 @@ static bool check_addenda(const struct transfer *t, struct why *w)
     }
     for (size_t i = 0; t->cipher.n == 0 && i < t->addenda_count; i++) {
         char buffer[FAULT_SIZE];
-        const char *fault = text_fault(t->addenda[i], size_max, true, buffer);
+        const char *fault = text_fault(t->addenda[i], size_max, !t->from_file, buffer);
         if (fault != NULL) {
             return rejection_add(w->r, FIELD_ADDENDA, "addenda %zu %s", i + 1, fault);
         }
@@ -552,6 +583,7 @@ void transfer_check_all(uint32_t level, const struct transfer *t, struct rejecti
         check_trace_sequence,
         check_hold,
         check_consent,
+        check_from_file,
         check_metadata,
         check_addenda,
     };

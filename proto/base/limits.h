@@ -360,6 +360,9 @@
 #define FILE_REVERSE_TRANSFERS 128 /* That files reverse takes back at a time; */
 #define FILE_REVERSE_REFUSED 1000  /* with so many refused ones it answers, and is asked again. */
 #define REVERSAL_BANKING_DAYS 5    /* From the settlement of a payment until it can be taken back. */
+#define REVERSAL_SEARCH_DAYS 30    /* How far back the originals of a reversal file are searched for. */
+#define REVERSAL_SEARCH_VISITS 100 /* Payments that this search looks at in one turn. */
+#define UNIT_BATCHES_MAX 200       /* Consecutive batches of a submitted file that can balance each other. */
 #define DUPLICATE_BANKING_DAYS 10  /* A NACHA batch that repeats one of this period is a duplicate. */
 #define SEAL_BATCHES_MAX \
     200 /* The first batches of a built file, whose fingerprints and trace numbers are kept. */
@@ -391,6 +394,7 @@
 #define CHECK_AGAIN_MAX_CENTS 249999 /* RCK: under 2,500 dollars. */
 #define ENTRY_DESCRIPTION_SIZE_MAX 10
 #define DISCRETIONARY_SIZE_MAX 2
+#define DESCRIPTIVE_DATE_SIZE_MAX 6
 #define RECEIVER_NAME_SIZE_MAX_CTX 16 /* CTX uses the first four for a count. */
 #define EFFECTIVE_YEAR_MIN 2000       /* A file has two digits for the year. */
 #define EFFECTIVE_YEAR_MAX 2099
@@ -401,7 +405,8 @@
 #define TRACE_KEPT_MAX \
     9000000u /* Of a trace sequence that is kept. The shard's own lie above it, room for the largest file. */
 #define ACH_BLOCKING_FACTOR 10
-#define MICRO_ENTRY_MAX_CENTS 99 /* Of a credit with ACCTVERIFY. */
+#define MICRO_ENTRY_MAX_CENTS 99  /* Of a credit with ACCTVERIFY. */
+#define MICRO_DEBIT_MAX_CENTS 198 /* Of a debit with it, which takes back two credits. */
 #define FILE_LINES_DEFAULT 10000
 #define FILE_LINES_MAX 1000000 /* As many records as a batch can count, and 95 MB. */
 #define FILE_CENTS_MAX 999999999999ll

@@ -71,27 +71,11 @@ static void note_batches(const struct duty_env *e, uint32_t key, struct command 
     }
 }
 
-/* Apply cannot read the metadata that marks a balanced batch. */
-static void note_units(struct command *c, struct arena *a)
-{
-    uint8_t *sizes = NULL;
-
-    for (size_t i = 0; c->submit.batches.n > 0 && i < c->submit.transfers_count; i++) {
-        uint32_t size = fingerprint_unit_size(&c->submit.transfers[i]);
-        if (size != 0) {
-            sizes = sizes != NULL ? sizes : arena_array(a, c->submit.transfers_count, 4);
-            be32_put(sizes + 4 * i, size);
-            c->submit.units = span_of(sizes, 4 * c->submit.transfers_count);
-        }
-    }
-}
-
 enum sg_err encrypt_submit(struct duty_env *e, uint32_t key, struct command *c, struct arena *a)
 {
     struct duty_read r;
     note_receivers(e, key, c, a);
     note_batches(e, key, c, a);
-    note_units(c, a);
     if (key == 0 || FAULT_BUG("account-in-clear")) {
         return SG_OK;
     }

@@ -10,6 +10,7 @@
 #include "shard/duties/reversal.h"
 #include "shard/ach/format/records.h"
 #include "shard/state/transfers/noc.h"
+#include "shard/state/transfers/originals.h"
 
 bool judge_packs_account(struct transfer *t, struct arena *a)
 {
@@ -121,6 +122,32 @@ static struct span find_own_file(struct submitter *q, const struct transfer *t, 
                       "the leader cannot read its files to check for a duplicate. Submit the file again");
     }
     return name;
+}
+
+bool judge_finds_original(struct submitter *q, const struct shard_submit *s, struct transfer *t,
+                          struct arena *texts, enum sg_err *err)
+{
+    struct arena a = ARENA_INIT;
+    struct duty_read r;
+
+    if (q->originals == NULL) {
+        q->originals = originals_new(s->transfers, s->transfers_count, duty_now_ms(q->env));
+    }
+    bool is_searching = !originals_are_found(q->originals);
+    *err = duty_read_begin(&r, q->env->kv, q->env->routing_number.n);
+    if (*err == SG_OK) {
+        const struct fact_reader reader = {
+            .rows = &r.rows, .settings = &q->env->settings->s, .today = DAY_NONE, .arena = &a};
+        r.rows.keys = q->env->keys;
+        *err = is_searching ? originals_search(q->originals, &r.rows)
+                            : originals_match(q->originals, &reader, t);
+        t->reverses = arena_dup(texts, t->reverses);
+        duty_judge(q->env, *err, kv_damage());
+        duty_read_end(&r);
+    }
+    arena_release(&a);
+    q->lookups_left = is_searching || q->lookups_left == 0 ? 0 : q->lookups_left - 1;
+    return !is_searching || *err != SG_OK;
 }
 
 bool judge_refuses(struct submitter *q, struct transfer *t, struct arena *texts, struct submit_result *out)

@@ -12,6 +12,11 @@ bool judge_packs_account(struct transfer *t, struct arena *a);
  * were answered up to index? Then the store commits, and t is to be judged when q->shown_index is at q->awaited_index. */
 bool judge_awaits_rows(struct submitter *q, const struct transfer *t, uint64_t index);
 
+/* Name the original of t, a reversal from a NACHA file in s, the head of the queue. The id lies in the arena. Return false if
+ * the search needs another turn: then ask again. If the rows cannot be read, return true with *err set. */
+bool judge_finds_original(struct submitter *q, const struct shard_submit *s, struct transfer *t,
+                          struct arena *texts, enum sg_err *err);
+
 /* Is t refused here and now? Then out is its answer. Else t is complete (a reversal has all of its original), and out
  * has what is to be said of its bank. Texts come from the arena. Rows that are looked at count in q->lookups_left. */
 bool judge_refuses(struct submitter *q, struct transfer *t, struct arena *texts, struct submit_result *out);

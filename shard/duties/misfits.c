@@ -15,19 +15,15 @@
 static bool is_in_balance(const struct file_try *t, const struct ach_totals *found,
                           const struct ach_entry *entries, size_t count)
 {
-    struct cents debit = {0}, credit = {0};
+    int64_t sums[SIDES] = {0}; /* At most FILE_LINES_MAX amounts of ten digits. */
     for (size_t i = 0; i < count; i++) {
-        struct cents *sum = entries[i].transfer->side == SIDE_DEBIT ? &debit : &credit;
-        if (cents_add(*sum, ach_amount(&entries[i]), sum) != SG_OK) {
-            return false;
-        }
+        bool is_debit = entries[i].transfer->side == SIDE_DEBIT;
+        bool is_offset = t->settings->shard.balanced && !entries[i].is_covered;
+        sums[SIDE_DEBIT] += is_debit || is_offset ? ach_amount(&entries[i]).n : 0;
+        sums[SIDE_CREDIT] += !is_debit || is_offset ? ach_amount(&entries[i]).n : 0;
     }
-    if (t->settings->shard.balanced) {
-        struct cents sum = {debit.n + credit.n};
-        return found->entries == count + t->totals.offsets_count && found->debit.n == sum.n &&
-               found->credit.n == sum.n;
-    }
-    return found->entries == count && found->debit.n == debit.n && found->credit.n == credit.n;
+    return found->entries == count + (t->settings->shard.balanced ? t->totals.offsets_count : 0) &&
+           found->debit.n == sums[SIDE_DEBIT] && found->credit.n == sums[SIDE_CREDIT];
 }
 
 static bool fail(struct file_try *t, const char *what, const char *why)

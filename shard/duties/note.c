@@ -57,8 +57,10 @@ unsigned note_content(const struct submitter *q, const struct transfer *t)
     const struct zone *zone = q->env->settings->zone;
     bool is_stale = zone != NULL && !day_is_none(t->effective_date) &&
                     effective_days_past(t, zone_local(zone, duty_now_ms(q->env)).day) > STALE_DAYS;
+    unsigned match = t->reverses.n > 0 ? NOTE_MATCHED : NOTE_UNMATCHED;
 
-    return (transfer_is_zero_dollar(t) ? NOTE_NO_MONEY : 0u) | (is_stale ? NOTE_STALE : 0u) |
+    return t->rewritten * NOTE_REWRITTEN | (transfer_is_file_reversal(t) ? match : 0u) |
+           (transfer_is_zero_dollar(t) ? NOTE_NO_MONEY : 0u) | (is_stale ? NOTE_STALE : 0u) |
            (t->dishonors == 0 ? note_description(t) : 0u);
 }
 
@@ -138,7 +140,7 @@ unsigned note_outlook(struct submitter *q, const struct transfer *t, struct aren
         return 0;
     }
     struct span stream = SPAN_NONE;
-    if (fingerprint_in(t, FINGERPRINT_UNIT_KEY).n > 0) {
+    if (t->batch_first != 0 && t->reverses.n == 0) {
         const struct stream_settings *own = stream_of(&d->s, SPAN_NONE, t);
         stream = own != NULL ? own->name : SPAN_NONE;
         dated = *t;
@@ -242,6 +244,40 @@ const char *note_crowd(const struct submitter *q)
                : "";
 }
 
+/* Return the notes about an entry of a NACHA file as one text, or "". */
+static const char *file_notes(unsigned notes, struct arena *a)
+{
+    static const struct {
+        unsigned bit;
+        const char *text;
+    } rows[] = {
+        {NOTE_MATCHED,
+         "the reversal was matched to its original payment ('reverses' in 'shardgate transfers show ID')"},
+        {NOTE_UNMATCHED,
+         "no original payment was found, so the reversal is sent without a check against one"},
+        {NOTE_REWRITTEN * REWRITE_CASE, "a name or the entry description is sent in upper case"},
+        {NOTE_REWRITTEN * REWRITE_COMPANY_NAME,
+         "the company name is replaced with the originator's company_name"},
+        {NOTE_REWRITTEN * REWRITE_COMPANY_DATA,
+         "the blank company discretionary data is filled in from the originator's settings"},
+        {NOTE_REWRITTEN * REWRITE_ODFI, "the originating DFI is replaced with the shard's odfi"},
+        {NOTE_REWRITTEN * REWRITE_OFFSET_MOVED, "the offset is sent in a CCD batch right after its entries, "
+                                                "because their SEC code does not allow it"},
+        {NOTE_REWRITTEN * REWRITE_SPLIT,
+         "the batch's debits and credits are sent in separate batches, each with an offset (balanced)"},
+        {NOTE_REWRITTEN * REWRITE_DATE,
+         "the effective entry date is not a banking day, so the payment gets the next possible date"},
+    };
+    const char *text = "";
+
+    for (size_t i = 0; notes >= NOTE_MATCHED && i < sizeof rows / sizeof *rows; i++) {
+        if ((notes & rows[i].bit) != 0) {
+            text = arena_printf(a, "%s%s%s", text, text[0] != '\0' ? "; " : "", rows[i].text);
+        }
+    }
+    return text;
+}
+
 /* "": there is nothing to say. */
 struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, const struct submit_result *r,
                       const char *crowd, struct arena *a)
@@ -265,6 +301,7 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
                        (unsigned long long)earlier);
     }
     const char *const parts[] = {
+        file_notes(notes, a),
         (notes & NOTE_BLANKS) != 0 ? "spaces were removed from the account number" : "",
         (notes & NOTE_NO_MONEY) != 0 ? "the amount is 0, so the entry carries its addenda and moves no money"
                                      : "",
@@ -292,7 +329,7 @@ struct span note_text(struct submitter *q, unsigned notes, uint64_t twin_hash, c
         r->outcome == OUTCOME_ACCEPTED && !r->held ? crowd : "",
         twin,
         span_cstr(r->note, bank, sizeof bank)};
-    char text[1280] = "";
+    char text[2048] = "";
     size_t n = 0;
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
         if (parts[i][0] != '\0') {

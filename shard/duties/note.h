@@ -13,7 +13,10 @@ enum note {
     NOTE_PAYROLL_MISSING = 32,
     NOTE_PAYROLL_MISUSED = 64,
     NOTE_PURCHASE_MISSING = 128,
-    NOTE_PURCHASE_MISUSED = 256
+    NOTE_PURCHASE_MISUSED = 256,
+    NOTE_MATCHED = 512,    /* A reversal from a NACHA file has its original, */
+    NOTE_UNMATCHED = 1024, /* or has none. */
+    NOTE_REWRITTEN = 2048  /* Multiplied by the bits of enum rewrite. */
 };
 
 /* Return the bits of enum note for t's amount, effective date and description. */

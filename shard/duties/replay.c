@@ -4,6 +4,7 @@
 
 #include "proto/transfer_field.h"
 #include "shard/ach/import/intake.h"
+#include "shard/ach/import/preserve.h"
 #include "shard/duties/metadata.h"
 #include "shard/state/transfers/recheck.h"
 #include "shard/state/transfers/reversal.h"
@@ -83,6 +84,10 @@ static enum sg_err read_first(struct duty_env *e, struct transfer *t, struct are
     err = state_transfer_by_id(&r.rows, t->id, a, row);
     err = err == SG_OK ? transfer_decode(row->encoded, a, first) : err;
     err = err == SG_OK ? transfer_decrypt(first, e->keys, a) : err;
+    if (err == SG_OK &&
+        ach_intake_is_payment(t->id)) { /* The hash in its metadata stands for these fields. */
+        preserve_repeat(t, first);
+    }
     err = err == SG_OK ? recheck_report(&reader, row, first, report) : err;
     err = err == SG_OK && transfer_original(t).n > 0 ? reversal_fill(&r.rows, t, a, &unused) : err;
     err = err == SG_OK && transfer_original(t).n == 0 ? repeat_nocs(&r.rows, row, first, t, a) : err;
@@ -117,6 +122,10 @@ bool replay_review(struct duty_env *e, struct transfer *t, struct arena *texts, 
             " has the status %s, and differs in %s. If this is another payment, give it its own ID",
             row.index, payment_status_name(report.status), names));
     } else if (err == SG_OK) {
+        preserve_repeat(t, &first);
+        t->reverses = arena_dup(texts, t->reverses);
+        t->descriptive_date = arena_dup(texts, t->descriptive_date);
+        t->company_data = arena_dup(texts, t->company_data);
         t->metadata = arena_dup(texts, first.metadata);
         t->account = arena_dup(texts, first.account);
         t->name = arena_dup(texts, first.name);

@@ -198,8 +198,9 @@ static void encode_seal(struct draft *d, const char *name)
     c.seal.sha256 = sha256_of(span_bytes(&d->file.file));
     seal_totals(&c.seal, &d->file.totals, d->entries, d->count);
     if (j->level >= LEVEL_STATUS) {
-        c.seal.batches =
-            fingerprint_batches(span_bytes(&d->file.file), j->is_encrypted ? j->keys : NULL, d->arena);
+        uint32_t last_trace = ach_trace_sequence(d->file.totals.trace_last) - d->file.totals.offsets_count;
+        c.seal.batches = fingerprint_batches(span_bytes(&d->file.file), last_trace,
+                                             j->is_encrypted ? j->keys : NULL, d->arena);
     }
     shorten_steps(j, &c.seal);
     uint64_t *members = arena_array(d->arena, d->count, sizeof *members);
@@ -291,8 +292,10 @@ static void seal(struct draft *d)
         struct command_misfit first = {
             .seq = d->entries[0].seq,
             .rule = span_str(ach_rule_name(ACH_RULE_PAYMENT)),
-            .why = span_str(
-                "the payment alone exceeds a file's limits (limits.max_lines and limits.max_file_cents)")};
+            .why = span_str(d->entries[0].is_covered ? "the payment's balanced batch exceeds a file's limits "
+                                                       "(limits.max_lines and limits.max_file_cents)"
+                                                     : "the payment alone exceeds a file's limits "
+                                                       "(limits.max_lines and limits.max_file_cents)")};
         if (j->level < LEVEL_QUARANTINE) {
             set_broken(j, "cannot split the payments into files",
                        "the first payment alone exceeds the shard's file limits");

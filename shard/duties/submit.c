@@ -9,6 +9,7 @@
 #include "shard/duties/reversal.h"
 #include "shard/duties/tracing.h"
 #include "shard/duties/replay.h"
+#include "shard/state/transfers/originals.h"
 
 #define TRANSFER_OVERHEAD_BYTES (96 + CIPHER_OVERHEAD_BYTES) /* All but texts, of an encoded one, at most. */
 
@@ -189,6 +190,8 @@ static void queue_pop(struct submitter *q)
     struct shard_submit *s = q->head;
     dry_run_close(q->dry_run);
     q->dry_run = NULL;
+    originals_free(q->originals);
+    q->originals = NULL;
     q->head = s->next;
     if (q->head == NULL) {
         q->tail = NULL;
@@ -315,6 +318,25 @@ static bool review(struct submitter *q, struct shard_submit *s, size_t i, struct
     return true;
 }
 
+/* Return false if t is a reversal from a NACHA file and cannot be proposed yet. If the rows cannot be read, s fails. */
+static bool find_original(struct submitter *q, struct shard_submit *s, struct transfer *t)
+{
+    enum sg_err err = SG_OK;
+
+    if (!transfer_is_file_reversal(t) || q->env->level < LEVEL_AS_SUBMITTED) {
+        return true;
+    }
+    if (awaits_rows(q, s) || !judge_finds_original(q, s, t, &answers_of(s)->texts, &err)) {
+        return false;
+    }
+    if (err != SG_OK) {
+        fail(s, SG_UNAVAILABLE);
+        s->answered_count += s->transfers_count - s->proposed_count;
+        s->proposed_count = s->transfers_count;
+    }
+    return err == SG_OK;
+}
+
 /* Take from s what fits; refused ones are answered on the way. */
 static void entry_take(struct submitter *q, struct submit_entry *e, struct shard_submit *s)
 {
@@ -326,11 +348,14 @@ static void entry_take(struct submitter *q, struct submit_entry *e, struct shard
     }
     while (s->proposed_count < s->transfers_count && entry_has_room(e, s) && !is_for_later(q, s) &&
            !judge_awaits_rows(q, &s->transfers[s->proposed_count], answers_of(s)->after_index)) {
+        struct transfer t = s->transfers[s->proposed_count];
+        if (!is_in_review && !find_original(q, s, &t)) {
+            break;
+        }
         size_t i = s->proposed_count++;
         size_t size = is_in_review ? 0 : transfer_size_bytes(&s->transfers[i]);
         s->size_bytes -= size;
         q->queue_bytes -= size;
-        struct transfer t = s->transfers[i];
         unsigned notes = judge_packs_account(&t, &answers_of(s)->texts) ? NOTE_BLANKS : 0;
         q->judged_left--;
         if (is_in_review && !review(q, s, i, &t)) {

@@ -20,6 +20,7 @@
 #include "shard/duties/windows.h"
 
 struct dry_run;
+struct originals;
 struct submit_entry; /* One log entry that is filled or under way. */
 
 /* The newest answer to "when does it go?", and what it depends on: most payments ask the same. */
@@ -43,6 +44,7 @@ struct submitter {
     size_t queue_bytes;               /* Of transfers in the queue. */
     struct submit_entry *stalled;     /* Filled, and the engine was busy. */
     struct dry_run *dry_run;          /* Of the head of the queue, once that has begun. */
+    struct originals *originals;      /* Of the reversals of NACHA files in the head of the queue; or NULL. */
     uint32_t key;                     /* That entries are encrypted with; 0: none. */
     uint32_t rekeying;                /* With this one a REKEY is under way; 0: none is. */
     uint64_t answered_index;          /* Of the newest entry whose end is known, */

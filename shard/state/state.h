@@ -131,6 +131,8 @@ struct file_share {
     uint64_t apart;       /* The first one that is for another file: that begins there; 0: none was met. */
     uint64_t lines;
     int64_t sums[SIDES];
+    struct bytes
+        open_units; /* Those of which only a part was found so far. They are completed beyond the limits. */
     bool is_full;
 };
 /* What entries share lies in the arena. */

@@ -44,7 +44,9 @@ void ach_submission_probe(struct ach_submission *s, struct ach_intake *in, const
     *s = (struct ach_submission){.all.is_dry_run = true};
     while (settings->level >= LEVEL_STATUS && ach_payments_next(payments, a, &t, &line)) {
         *transfer_list_add(list) = (struct transfer_item){.line = line, .transfer = t};
-        ach_payments_skip_batch(payments);
+        if (!transfer_is_file_reversal(&t)) { /* Each of these has an original of its own. */
+            ach_payments_skip_batch(payments);
+        }
     }
     ach_payments_free(payments);
     size_t *items = arena_array(a, list->count, sizeof *items);
@@ -65,7 +67,8 @@ const struct result *ach_submission_report(const struct ach_submission *s, ach_f
         if (r->verdict == UNAVAILABLE || r->verdict == REFUSED) {
             return r;
         }
-        if (r->duplicate_of.n > 0 && r->verdict != FOLDED) {
+        bool is_barred = r->verdict == REJECTED && transfer_is_file_reversal(&s->all.list.items[i].transfer);
+        if (is_barred || (r->duplicate_of.n > 0 && r->verdict != FOLDED)) {
             (void)snprintf(text, sizeof text, "%s" SPAN_FMT,
                            r->held ? "it would be held as a duplicate: " : "", SPAN_ARG(r->reason));
             found(impl, &(struct ach_finding){

@@ -32,8 +32,10 @@ const char *ach_submission_outcome(const struct ach_submission *s);
 /* Also of one that never began. */
 void ach_submission_release(struct ach_submission *s);
 
-/* Begin a dry run of the first payment of each batch of a file that was judged under these settings, to find duplicates. Send
- * s->rest, which is empty below LEVEL_STATUS. Then ach_submission_report() adds a finding for each duplicate. It returns a
+/* Begin a dry run of the first payment of each batch of a file that was judged under these settings, to find duplicates, and of
+ * each reversal. Send
+ * s->rest, which is empty below LEVEL_STATUS. Then ach_submission_report() adds a finding for each duplicate and
+ * for each reversal that would be rejected. It returns a
  * result that says why the leader could not check the file, or NULL. */
 void ach_submission_probe(struct ach_submission *s, struct ach_intake *in, const struct settings *settings,
                           struct arena *a);

@@ -4,6 +4,9 @@
  * first payment alone, then the rest, unless the file was cancelled meanwhile. Any of them may die in between. People
  * cancel whole files. In the calm each file comes once more, and then all of it is there, once.
  *
+ * From level 3 on they have descriptive dates, discretionary data, payment types, mixed batches, offsets of their own and
+ * reversals, and the bank compares what it gets with what the company wrote.
+ *
  * Prenotes, and payments that wait for their days. Files that are taken back as a whole. Balanced files. */
 #include "tests/sim/company.h"
 
@@ -12,19 +15,22 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "proto/level.h"
 #include "shard/ach/build/build.h"
 #include "shard/ach/calendar/calendar.h"
 #include "shard/ach/import/intake.h"
 #include "shard/ach/build/order.h"
 #include "shard/ach/calendar/zone.h"
 #include "shard/state/state.h"
+#include "tests/sim/streams.h"
 
 #define TRIES 6u
 #define TRIES_CALM 400u
 #define PAYMENTS_MAX 12u
 #define COPY_MAX_MS 4000u
 #define FILES_A_MINUTE 26u
-#define OWN "OWN" /* Originators' own accounts: this, and their company id (config.c). */
+#define BATCH_FILE_LINES 4u /* Of a file of one batch, besides its entries. */
+#define OWN "OWN"           /* Originators' own accounts: this, and their company id (config.c). */
 
 /* A file, as its company has it. */
 struct paper {
@@ -35,9 +41,13 @@ struct paper {
     struct bytes text;
     struct promise *payments[PAYMENTS_MAX]; /* In the order of the file. */
     size_t count;
+    uint32_t level;   /* That it was written for, and is read at. */
+    bool is_balanced; /* It is one batch, whose last entry is the company's offset. */
+    struct span descriptive_date, company_data,
+        payment_type;  /* As written, in all its batches and WEB entries. */
     bool is_cancelled; /* Somebody has asked for that. */
     bool is_void;      /* Who handed it in heard that its first payment is not paid: nobody sends the rest. */
-    bool keeps_traces; /* By the settings that it was first read with. */
+    bool keeps_traces, meets_balanced; /* By the settings that it was first read with. */
     struct paper *next;
 };
 
@@ -57,7 +67,96 @@ static struct company *company_of(struct sim *s)
 
 /* --- A file is written ----------------------------------------------------------------------- */
 
-/* By the system of a company, which knows nothing of balanced files, or of how ours end their lines. */
+static void draw_texts(struct paper *p)
+{
+    static const char *const dates[] = {"", "DEC 26", " JAN", "SD1700"};
+    static const char *const data[] = {"", "RUN 26", "  run 27"};
+    static const char *const types[] = {"", "R", "S", "ST"};
+
+    p->descriptive_date = span_str(dates[sim_below(p->sim, sizeof dates / sizeof *dates)]);
+    p->company_data = span_str(data[sim_below(p->sim, sizeof data / sizeof *data)]);
+    p->payment_type = span_str(types[sim_below(p->sim, sizeof types / sizeof *types)]);
+    for (size_t i = 0; i < p->count; i++) {
+        struct transfer *t = &p->payments[i]->transfer;
+        t->descriptive_date = p->descriptive_date;
+        t->company_data = p->company_data;
+        t->sec =
+            t->sec == SEC_PPD && t->side == SIDE_DEBIT && p->payments[i]->original == NULL ? SEC_WEB : t->sec;
+        t->discretionary = t->sec == SEC_WEB ? p->payment_type : SPAN_NONE;
+    }
+}
+
+/* Put all payments into one batch. With an offset, they are credits and the last one is the debit for their sum. */
+static void draw_batch(struct paper *p, bool has_offset)
+{
+    const struct transfer first = p->payments[0]->transfer;
+    int64_t sum = 0;
+
+    p->is_balanced = has_offset;
+    for (size_t i = 0; i < p->count; i++) {
+        struct transfer *t = &p->payments[i]->transfer;
+        bool is_last = i + 1 == p->count;
+        t->id = first.id;
+        t->originator = first.originator;
+        t->sec = SEC_CCD;
+        t->entry_description = first.entry_description;
+        t->batch_first = 1;
+        if (has_offset) {
+            t->side = is_last ? SIDE_DEBIT : SIDE_CREDIT;
+            t->amount.n = is_last ? sum : t->amount.n;
+            sum += t->amount.n;
+            p->payments[i]->may_wait = true; /* For the others, of which one may be canceled or never come. */
+        }
+    }
+}
+
+/* Each payment becomes the reversal of a credit that the bank has. Several may be of the same one. */
+static void draw_reversals(struct paper *p)
+{
+    struct people *w = &p->sim->people;
+
+    for (size_t i = 0; i < p->count; i++) {
+        struct promise *one = p->payments[i];
+        struct promise *original = w->of[p->shard][sim_below(p->sim, w->count[p->shard])];
+        const struct transfer *t = &original->transfer;
+        if (original->files == 0 || original->is_register || original->original != NULL ||
+            t->side != SIDE_CREDIT || t->amount.n == 0) {
+            continue;
+        }
+        one->original = original;
+        one->may_wait = true;
+        one->transfer = (struct transfer){.id = one->transfer.id,
+                                          .originator = t->originator,
+                                          .sec = t->sec,
+                                          .entry_description = span_str("REVERSAL"),
+                                          .side = SIDE_DEBIT,
+                                          .account_type = t->account_type,
+                                          .rdfi = t->rdfi,
+                                          .account = t->account,
+                                          .amount = t->amount,
+                                          .name = t->name,
+                                          .individual_id = one->transfer.individual_id};
+    }
+}
+
+static void paper_draw(struct paper *p)
+{
+    const struct sim_plan *plan = &p->sim->plan;
+    uint64_t kind = sim_below(p->sim, 4);
+    /* An offset goes with the stream of its entries, and the checkers know streams by their side. */
+    bool may_balance =
+        p->count + BATCH_FILE_LINES <= plan->max_lines - plan->max_lines % ACH_BLOCKING_FACTOR &&
+        !streams_name(p->sim, p->shard, 0, &(struct request_arg){.value = SPAN_NONE});
+
+    if (kind < 2 && p->count > 1) {
+        draw_batch(p, kind == 0 && may_balance);
+    } else if (kind == 2 && plan->reverse > 0 && plan->day_ms == 0) {
+        draw_reversals(p);
+    }
+    draw_texts(p);
+}
+
+/* By the system of a company, which knows nothing of our balanced files, or of how ours end their lines. */
 static void paper_write(struct paper *p, const struct settings *settings)
 {
     struct sim *s = p->sim;
@@ -70,6 +169,7 @@ static void paper_write(struct paper *p, const struct settings *settings)
                                            .creation_minute = (int)(p->number / FILES_A_MINUTE),
                                            .trace_start = 1 + (uint32_t)(p->number % 5)};
     size_t wanted = 1 + sim_below(s, PAYMENTS_MAX);
+    p->level = settings->level;
     plain.shard.balanced = false;
     plain.shard.base64 = false;
     plain.shard.line_ends = LINE_ENDS_LF;
@@ -82,6 +182,9 @@ static void paper_write(struct paper *p, const struct settings *settings)
                                                    .effective = calendar_next(&plain.calendar, today, 1)};
             p->payments[p->count++] = one;
         }
+    }
+    if (p->count > 0 && settings->level >= LEVEL_AS_SUBMITTED && s->plan.earlier == 0) {
+        paper_draw(p);
     }
     if (p->count > 0) {
         ach_order(&plain, entries, p->count);
@@ -113,6 +216,8 @@ static void paper_name(struct paper *p, struct transfer *t, size_t i)
     struct bytes now = BYTES_NONE;
     struct bytes before = BYTES_NONE;
     CHECK(one != NULL);
+    t->reverses =
+        one->original != NULL ? span_str(one->original->id) : SPAN_NONE; /* The leader must find this. */
     if (p->id[0] != '\0') {
         transfer_encode(t, &now);
         transfer_encode(&one->transfer, &before);
@@ -146,6 +251,9 @@ static void copy_read(struct copy *c, const struct settings *settings, struct ar
     struct settings first = *settings;
     p->keeps_traces = p->id[0] == '\0' ? settings->shard.keep_traces : p->keeps_traces;
     first.shard.keep_traces = p->keeps_traces;
+    p->meets_balanced = p->id[0] == '\0' ? settings->shard.balanced : p->meets_balanced;
+    first.shard.balanced = p->meets_balanced;
+    first.level = p->level;
     if (ach_intake_open(&in, (struct ach_content){.all = span_bytes(text)}, 0, found, p->sim) != SG_OK ||
         ach_intake_payments(&in, &first, a) != SG_OK || in.count != p->count) {
         sim_fail(p->sim, "I-13", "a good file of %zu payments is read as %zu", p->count, in.count);
@@ -212,7 +320,7 @@ static void copy_judged(struct client_call *call, const struct reply *r)
     struct settings settings;
     char json[256];
     const char *level =
-        r == NULL || r->err != SG_OK ? NULL : strstr(span_cstr(r->json, json, sizeof json), "level");
+        r == NULL || r->err != SG_OK ? NULL : strstr(span_cstr(r->json, json, sizeof json), "shard_level");
     if (level == NULL || settings_decode(arena_dup(a, r->data), a, &settings) != SG_OK) {
         mem_free(c);
         return;
@@ -432,12 +540,54 @@ static void offset_check(struct sim *s, const struct delivery *d, const struct a
     }
 }
 
+/* The batch has all entries of a file with its own offset, and no other. */
+static void own_offset_check(struct sim *s, const struct delivery *d, const struct ach_parsed_batch *b,
+                             const struct paper *p)
+{
+    if (b->entries_count != p->count || b->control_debit.n != b->control_credit.n ||
+        b->service_class != 200) {
+        sim_fail(s, "I-9", "file %s has %zu entries with its offset, and batch %" PRIu32 " of %s has %zu",
+                 p->id, p->count, b->number, d->name, b->entries_count);
+    }
+}
+
+/* Return true if the batch came with its company's own offset. */
+static bool as_submitted_check(struct sim *s, const struct delivery *d, const struct ach_parsed_batch *b)
+{
+    bool is_balanced = false;
+
+    for (size_t i = 0; i < b->entries_count; i++) {
+        const struct ach_parsed_entry *e = &b->entries[i];
+        const struct promise *one = people_promise_of_individual(s, e->individual_id);
+        const struct paper *p = one == NULL ? NULL : one->paper;
+        if (p == NULL || !span_eq(b->description, one->transfer.entry_description)) {
+            continue; /* Or it takes that payment back. */
+        }
+        if (!span_eq(b->descriptive_date, p->descriptive_date) ||
+            !span_eq(b->discretionary, p->company_data) ||
+            (span_is(b->sec, "WEB") && !span_eq(e->discretionary, p->payment_type))) {
+            sim_fail(s, "I-9",
+                     "%s has another descriptive date, discretionary data or payment type than transfer %s "
+                     "came with",
+                     d->name, one->id);
+        }
+        if (p->is_balanced) {
+            own_offset_check(s, d, b, p);
+            is_balanced = true;
+        }
+    }
+    return is_balanced;
+}
+
 void company_check_file(struct sim *s, const struct delivery *d, const struct ach_parsed *file)
 {
     size_t balanced = 0;
     size_t others = 0;
     for (size_t i = 0; i < file->batches_count; i++) {
         const struct ach_parsed_batch *b = &file->batches[i];
+        if (as_submitted_check(s, d, b)) {
+            continue;
+        }
         if (company_is_offset(&b->entries[b->entries_count - 1])) {
             offset_check(s, d, b, 0);
             balanced++;

@@ -24,7 +24,8 @@ bool company_is_reversal(const struct sim *s, struct span id);
 /* Nobody hands it in any more: its file was cancelled before it came. */
 bool company_is_void(const struct promise *p);
 
-/* A file that the bank took. Offsets balance their batches, on the account of who sent them (I-9). */
+/* A file that the bank took. Offsets balance their batches, on the account of who sent them, and entries of
+ * submitted files are as their companies wrote them (I-9). */
 void company_check_file(struct sim *s, const struct delivery *d, const struct ach_parsed *file);
 /* Does the entry balance its batch? */
 bool company_is_offset(const struct ach_parsed_entry *e);

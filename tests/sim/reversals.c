@@ -41,6 +41,9 @@ void reversals_make(struct sim *s, struct promise *p)
     p->transfer.hold = false;
     p->transfer.trace_sequence = 0; /* The original's trace number stays its own. */
     p->transfer.metadata = SPAN_NONE;
+    p->transfer.from_file = false;
+    p->transfer.descriptive_date = SPAN_NONE;
+    p->transfer.batch_first = p->transfer.unit_first = p->transfer.unit_size = p->transfer.rewritten = 0;
     p->transfer.after_prenote = SPAN_NONE;
     if (is_retry) {
         p->transfer.retries = original->transfer.id;
@@ -53,7 +56,7 @@ void reversals_make(struct sim *s, struct promise *p)
 /* The leader fills it in from its original. */
 static bool is_short(const struct promise *p)
 {
-    return p->original != NULL && p->number % 2 == 0;
+    return p->original != NULL && p->paper == NULL && p->number % 2 == 0;
 }
 
 void reversals_check_sent(struct sim *s, struct promise *p, struct span account)
@@ -84,6 +87,8 @@ void reversals_shorten(const struct promise *p, struct transfer *t)
                                .effective_date = DAY_NONE,
                                .reverses = t->reverses,
                                .retries = t->retries};
+    } else if (p->paper != NULL) { /* An entry of a NACHA file names no original. */
+        t->reverses = SPAN_NONE;
     }
 }
 

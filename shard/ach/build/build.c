@@ -35,13 +35,12 @@ struct file_writer {
 struct batch_writer {
     const struct originator_settings *originator;
     const uint8_t *header; /* The record. */
-    enum side side;
+    bool has_side[SIDES];
     uint32_t number;
     uint32_t count; /* Entries and addenda. */
     uint64_t hash;
-    int64_t cents;   /* Of side, known from the start. */
-    bool has_offset; /* The same cents once more, on the other side. */
-    bool is_offset;  /* It holds only the offset of the batch before it. */
+    int64_t cents[SIDES]; /* With its offset; known from the start. */
+    bool is_offset;       /* It holds only the offset of the batch before it. */
 };
 
 /* A blank record of this type, with its line end; moves on behind it. */
@@ -122,9 +121,10 @@ static int settles_minute(const struct shard_settings *s, const char *window)
 
 static unsigned service_class(const struct batch_writer *b)
 {
-    return b->has_offset || b->is_offset ? SERVICE_MIXED
-           : b->side == SIDE_CREDIT      ? SERVICE_CREDITS
-                                         : SERVICE_DEBITS;
+    if (b->is_offset || (b->has_side[SIDE_CREDIT] && b->has_side[SIDE_DEBIT])) {
+        return SERVICE_MIXED;
+    }
+    return b->has_side[SIDE_CREDIT] ? SERVICE_CREDITS : SERVICE_DEBITS;
 }
 
 static void write_company(struct file_writer *w, const struct batch_writer *b, const struct ach_entry *first,
@@ -133,11 +133,13 @@ static void write_company(struct file_writer *w, const struct batch_writer *b, c
     const struct transfer *t = first->transfer;
     PUT_DIGITS(record, BH_SERVICE_CLASS, service_class(b));
     PUT_NAME(w, record, BH_COMPANY_NAME, b->originator->company_name);
-    PUT_TEXT(record, BH_DISCRETIONARY, b->originator->discretionary);
+    PUT_TEXT(record, BH_DISCRETIONARY, ach_company_data(b->originator, t));
     PUT_TEXT(record, BH_COMPANY_ID, b->originator->company_id);
     PUT_TEXT(record, BH_SEC, span_str(sec_name(t->sec)));
     PUT_NAME(w, record, BH_DESCRIPTION, t->entry_description);
-    if (first->same_day && w->settles_minute != 0) {
+    if (t->descriptive_date.n > 0 && !FAULT_BUG("descriptive-date-lost")) {
+        PUT_TEXT(record, BH_DESCRIPTIVE_DATE, t->descriptive_date);
+    } else if (first->same_day && w->settles_minute != 0) {
         put_same_day(record + BH_DESCRIPTIVE_DATE_AT, w->settles_minute);
     }
     PUT_DIGITS(record, BH_STATUS, b->originator->federal_agency ? STATUS_AGENCY : STATUS_ODFI);
@@ -166,8 +168,8 @@ static void write_batch_control(struct file_writer *w, const struct batch_writer
     memcpy(record + BC_SERVICE_CLASS_AT, b->header + BH_SERVICE_CLASS_AT, BC_SERVICE_CLASS_SIZE);
     PUT_DIGITS(record, BC_COUNT, b->count);
     PUT_DIGITS(record, BC_HASH, b->hash % ENTRY_HASH_MODULUS);
-    PUT_DIGITS(record, BC_DEBIT, b->side == SIDE_DEBIT || b->has_offset ? (uint64_t)b->cents : 0);
-    PUT_DIGITS(record, BC_CREDIT, b->side == SIDE_CREDIT || b->has_offset ? (uint64_t)b->cents : 0);
+    PUT_DIGITS(record, BC_DEBIT, (uint64_t)b->cents[SIDE_DEBIT]);
+    PUT_DIGITS(record, BC_CREDIT, (uint64_t)b->cents[SIDE_CREDIT]);
     memcpy(record + BC_COMPANY_ID_AT, b->header + BH_COMPANY_ID_AT, BC_COMPANY_ID_SIZE);
     memcpy(record + BC_ODFI_AT, w->odfi, BC_ODFI_SIZE);
     PUT_DIGITS(record, BC_NUMBER, b->number);
@@ -282,7 +284,7 @@ static void write_entry(struct file_writer *w, struct batch_writer *b, const str
         t = &own;
     }
     if (w->err == SG_OK) {
-        CHECK(t->side == b->side);
+        CHECK(b->has_side[t->side]);
         w->sequence = t->trace_sequence != 0 ? t->trace_sequence : w->sequence;
         w->first_sequence = w->first_sequence != 0 ? w->first_sequence : w->sequence;
         if (sec_is_passed(t->sec)) {
@@ -306,7 +308,7 @@ static void write_offset(struct file_writer *w, struct batch_writer *b, enum sec
         .account_type = o->account_type,
         .rdfi = o->rdfi,
         .account = o->account,
-        .amount = {b->cents},
+        .amount = {b->cents[side]},
         .name = span_str("OFFSET"),
         .payment_type = sec_rules(sec)->payment_type == SEC_MUST ? 'S' : 0,
     };
@@ -320,8 +322,8 @@ static void finish_batch(struct file_writer *w, const struct batch_writer *b)
     struct ach_totals *totals = w->totals;
     write_batch_control(w, b);
     totals->hash = (totals->hash + b->hash) % ENTRY_HASH_MODULUS;
-    totals->debit.n += b->side == SIDE_DEBIT || b->has_offset ? b->cents : 0;
-    totals->credit.n += b->side == SIDE_CREDIT || b->has_offset ? b->cents : 0;
+    totals->debit.n += b->cents[SIDE_DEBIT];
+    totals->credit.n += b->cents[SIDE_CREDIT];
 }
 
 /* Write a CCD batch that offsets the finished batch of, with its dates. Service class 200 with a single entry
@@ -329,29 +331,33 @@ static void finish_batch(struct file_writer *w, const struct batch_writer *b)
 static void write_offset_batch(struct file_writer *w, const struct batch_writer *of,
                                const struct ach_entry *first, enum side side)
 {
-    const struct transfer t = {.sec = SEC_CCD, .entry_description = span_str("OFFSET")};
+    const struct transfer t = {.sec = SEC_CCD,
+                               .entry_description = span_str("OFFSET"),
+                               .descriptive_date = first->transfer->descriptive_date,
+                               .company_data = first->transfer->company_data};
     const struct ach_entry entry = {
         .transfer = &t, .effective = first->effective, .same_day = first->same_day};
     struct batch_writer b = {
         .originator = of->originator,
-        .side = side,
         .number = ++w->totals->batches,
-        .cents = of->cents,
         .is_offset = true,
     };
+    b.cents[side] = of->cents[first->transfer->side];
     write_batch_header(w, &b, &entry);
     write_offset(w, &b, t.sec, side);
     finish_batch(w, &b);
 }
 
-/* How many of the leading entries make one batch, and their cents. */
+/* Return how many of the leading entries make one batch, and add their sides and cents to b. */
 static size_t batch_extent(const struct settings *s, const struct ach_entry *entries, size_t count,
-                           int64_t *cents)
+                           struct batch_writer *b)
 {
     size_t n = 0;
-    *cents = 0;
-    while (n < count && (n == 0 || ach_goes_on(s, &entries[0], &entries[n], *cents))) {
-        *cents += ach_amount(&entries[n++]).n;
+    while (n < count &&
+           (n == 0 || ach_goes_on(s, &entries[0], &entries[n], b->cents[entries[0].transfer->side]))) {
+        enum side side = entries[n].transfer->side;
+        b->has_side[side] = true;
+        b->cents[side] += ach_amount(&entries[n++]).n;
     }
     return n;
 }
@@ -379,16 +385,20 @@ static size_t write_batch(struct file_writer *w, const struct ach_entry *entries
     struct ach_totals *totals = w->totals;
     struct batch_writer b = {
         .originator = settings_originator(w->settings, first->originator),
-        .side = first->side,
         .number = ++totals->batches,
     };
     if (b.originator == NULL) {
         return 0;
     }
-    size_t n = batch_extent(w->settings, entries, count, &b.cents);
-    bool has_offset_batch = b.cents > 0 && ach_has_offset_batch(w->settings, first->sec);
-    enum side offset_side = b.side == SIDE_DEBIT ? SIDE_CREDIT : SIDE_DEBIT;
-    b.has_offset = w->settings->shard.balanced && b.cents > 0 && !has_offset_batch;
+    size_t n = batch_extent(w->settings, entries, count, &b);
+    bool needs_offset = ach_needs_offset(w->settings, &entries[0]) && b.cents[first->side] > 0;
+    bool has_offset_batch = needs_offset && ach_has_offset_batch(w->settings, first->sec);
+    bool has_offset = needs_offset && !has_offset_batch;
+    enum side offset_side = first->side == SIDE_DEBIT ? SIDE_CREDIT : SIDE_DEBIT;
+    if (has_offset) {
+        b.has_side[offset_side] = true;
+        b.cents[offset_side] = b.cents[first->side];
+    }
     write_batch_header(w, &b, &entries[0]);
     for (size_t i = 0; i < n && w->err == SG_OK; i++) {
         CHECK_IMPLIES(i > 0, entries[i].seq > entries[i - 1].seq);
@@ -398,7 +408,7 @@ static size_t write_batch(struct file_writer *w, const struct ach_entry *entries
     if (w->err != SG_OK) {
         return 0;
     }
-    if (b.has_offset) {
+    if (has_offset) {
         write_offset(w, &b, first->sec, offset_side);
     }
     finish_batch(w, &b);

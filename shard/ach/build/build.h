@@ -10,7 +10,7 @@
  * machine; what a later level writes otherwise asks s->level. Names and descriptions
  * are written in upper case, unless the settings keep theirs (before LEVEL_WRITTEN:
  * everything in upper case); spaces in account numbers are removed. With balanced
- * settings a batch that moves money ends with an offset entry on the originator's own
+ * settings a batch that moves money and is not covered (ach_needs_offset()) ends with an offset entry on the originator's own
  * account, or is followed by a batch with that entry (ach_has_offset_batch()). The trace numbers of offsets follow
  * those of all other entries of the file.
  *

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/fault.h"
 #include "proto/base/mem.h"
 #include "proto/level.h"
 #include "shard/ach/format/records.h"
@@ -39,6 +40,16 @@ static int passed_compare(const struct transfer *a, const struct transfer *b)
     return order != 0 ? order : compare_numbers(a->records.p[BH_STATUS_AT], b->records.p[BH_STATUS_AT]);
 }
 
+/* Batches that stay whole follow all others, in the order of their files. So those of a unit are neighbors. */
+static int source_compare(const struct transfer *a, const struct transfer *b)
+{
+    int order = a->batch_first == 0 || b->batch_first == 0
+                    ? 0
+                    : span_cmp(transfer_file_prefix(a), transfer_file_prefix(b));
+    order = order != 0 ? order : compare_numbers(a->batch_first, b->batch_first);
+    return order != 0 ? order : compare_numbers(a->unit_first, b->unit_first);
+}
+
 static int key_compare(const struct ach_entry *a, const struct ach_entry *b)
 {
     const struct transfer *s = a->transfer;
@@ -46,6 +57,9 @@ static int key_compare(const struct ach_entry *a, const struct ach_entry *b)
     int order = span_cmp(s->originator, t->originator);
     order = order != 0 ? order : compare_numbers(s->sec, t->sec);
     order = order != 0 ? order : span_cmp(s->entry_description, t->entry_description);
+    order = order != 0 ? order : source_compare(s, t);
+    order = order != 0 ? order : span_cmp(s->descriptive_date, t->descriptive_date);
+    order = order != 0 ? order : span_cmp(s->company_data, t->company_data);
     order = order != 0 ? order : passed_compare(s, t);
     order = order != 0 ? order : compare_numbers(s->side, t->side);
     order = order != 0 ? order : compare_numbers(a->effective.n, b->effective.n);
@@ -67,6 +81,9 @@ static uint64_t key_hash(const struct ach_entry *e)
                     ((uint64_t)t->side << 1) ^ (e->same_day ? 1u : 0u);
     uint64_t hash = mix(14695981039346656037u, t->originator.p, t->originator.n);
     hash = mix(hash, t->entry_description.p, t->entry_description.n);
+    hash = mix(hash, t->descriptive_date.p, t->descriptive_date.n);
+    hash = mix(hash, t->company_data.p, t->company_data.n);
+    hash = mix(hash ^ t->batch_first, t->id.p, t->batch_first == 0 ? 0 : transfer_file_prefix(t).n);
     hash = mix(hash, t->records.p, t->records.n == PASSED_RECORDS_SIZE ? BH_EFFECTIVE_AT : 0);
     hash = (hash ^ rest) * 0x9E3779B97F4A7C15u;
     return hash ^ hash >> 32;
@@ -144,6 +161,12 @@ struct ach_entry ach_slim(struct ach_slims *s, const struct ach_entry *e)
         batch->originator = arena_dup(s->arena, e->transfer->originator);
         batch->entry_description = arena_dup(s->arena, e->transfer->entry_description);
         batch->records = arena_dup(s->arena, e->transfer->records);
+        batch->descriptive_date = arena_dup(s->arena, e->transfer->descriptive_date);
+        batch->company_data = arena_dup(s->arena, e->transfer->company_data);
+        batch->id = arena_dup(s->arena, transfer_file_prefix(e->transfer));
+        batch->batch_first = e->transfer->batch_first;
+        batch->unit_first = e->transfer->unit_first;
+        batch->unit_size = e->transfer->unit_size;
         batch->sec = e->transfer->sec;
         batch->side = e->transfer->side;
         batch->trace_sequence = e->transfer->trace_sequence; /* Only that there is one. */
@@ -185,16 +208,24 @@ static int by_header(const void *a, const void *b, void *settings)
     bool upper = !s->shard.keep_case;
     p = p == NULL ? &nobody : p;
     q = q == NULL ? &nobody : q;
-    int order = text_cmp_written(p->company_name, q->company_name, upper);
+    int order = source_compare(x->transfer, y->transfer);
+    order = order != 0 ? order : text_cmp_written(p->company_name, q->company_name, upper);
     order = order != 0 ? order : text_cmp_written(p->company_id, q->company_id, false);
-    order = order != 0 ? order : text_cmp_written(p->discretionary, q->discretionary, false);
+    order = order != 0
+                ? order
+                : text_cmp_written(ach_company_data(p, x->transfer), ach_company_data(q, y->transfer), false);
     order = order != 0 ? order : compare_numbers(p->federal_agency, q->federal_agency);
     order = order != 0 || !s->shard.balanced ? order : offset_compare(&p->offset, &q->offset);
     order = order != 0 ? order : compare_numbers(x->transfer->sec, y->transfer->sec);
     order = order != 0
                 ? order
                 : text_cmp_written(x->transfer->entry_description, y->transfer->entry_description, upper);
-    order = order != 0 ? order : compare_numbers(x->transfer->side, y->transfer->side);
+    order = order != 0
+                ? order
+                : text_cmp_written(x->transfer->descriptive_date, y->transfer->descriptive_date, false);
+    order = order != 0 || x->transfer->batch_first != 0
+                ? order
+                : compare_numbers(x->transfer->side, y->transfer->side);
     order = order != 0 ? order : compare_numbers(x->effective.n, y->effective.n);
     return order != 0 ? order : compare_numbers(x->same_day, y->same_day);
 }
@@ -278,6 +309,29 @@ static size_t rank(struct keys *k, const struct settings *s, uint32_t *ranks)
     return count;
 }
 
+static bool is_same_unit(const struct ach_entry *a, const struct ach_entry *b)
+{
+    return a->transfer->unit_first != 0 && a->transfer->unit_first == b->transfer->unit_first &&
+           span_eq(transfer_file_prefix(a->transfer), transfer_file_prefix(b->transfer));
+}
+
+/* A unit that lacks entries, as after the bank has rejected some of it, is treated like any other payments. */
+static void mark_covered(struct ach_entry *entries, size_t count)
+{
+    for (size_t first = 0, end = 0; first < count; first = end) {
+        int64_t sums[SIDES] = {0};
+        do {
+            sums[entries[end].transfer->side == SIDE_DEBIT ? SIDE_DEBIT : SIDE_CREDIT] +=
+                ach_amount(&entries[end]).n;
+        } while (++end < count && is_same_unit(&entries[first], &entries[end]));
+        for (size_t i = first; i < end; i++) {
+            entries[i].is_covered = !FAULT_BUG("own-offset-uncovered") &&
+                                    end - first == entries[first].transfer->unit_size &&
+                                    sums[SIDE_DEBIT] == sums[SIDE_CREDIT];
+        }
+    }
+}
+
 void ach_order(const struct settings *s, struct ach_entry *entries, size_t count)
 {
     struct keys k = {0};
@@ -299,6 +353,7 @@ void ach_order(const struct settings *s, struct ach_entry *entries, size_t count
     } else if (batches > 1) {
         scatter(entries, count, batches);
     }
+    mark_covered(entries, count);
     mem_free(ranks);
     mem_free(k.slots);
     mem_free(k.firsts);
@@ -318,7 +373,8 @@ bool ach_goes_on(const struct settings *s, const struct ach_entry *first, const 
     /* An offset over the limit of the day would settle on another day than what it balances. */
     int64_t max = first->same_day && s->shard.same_day_max.n < AMOUNT_MAX_CENTS ? s->shard.same_day_max.n
                                                                                 : AMOUNT_MAX_CENTS;
-    return !s->shard.balanced || cents + ach_amount(e).n <= max;
+    return !ach_needs_offset(s, first) ||
+           (e->transfer->side == first->transfer->side && cents + ach_amount(e).n <= max);
 }
 
 bool ach_has_offset_batch(const struct settings *s, enum sec sec)
@@ -350,22 +406,26 @@ static bool is_over(const struct load *l, const struct load *max)
 size_t ach_fit_lines(const struct settings *s, const struct ach_entry *entries, size_t count,
                      uint32_t trace_start, size_t *lines)
 {
-    size_t offset = s->shard.balanced ? 1 : 0; /* Of a batch. */
-    struct load l = {.lines = 2};              /* Header and control of the file. */
+    struct load l = {.lines = 2}; /* Header and control of the file. */
     const struct load max = limits_of(s, trace_start);
-    size_t first = 0;  /* Of the batch, */
-    int64_t cents = 0; /* which has these. */
+    size_t first = 0;   /* Of the batch, */
+    int64_t cents = 0;  /* which has these. */
+    size_t fitting = 0; /* The file may end before this entry. */
     CHECK(trace_start >= 1);
     CHECK(trace_start <= TRACE_SEQUENCE_MAX);
     for (size_t i = 0; i < count; i++) {
         enum side side = entries[i].transfer->side;
         int64_t amount = ach_amount(&entries[i]).n;
         CHECK(side == SIDE_CREDIT || side == SIDE_DEBIT);
-        *lines = l.lines;
+        size_t offset = ach_needs_offset(s, &entries[i]) ? 1 : 0; /* Of its batch. */
+        if (i == 0 || !entries[i].is_covered || !is_same_unit(&entries[i - 1], &entries[i])) {
+            fitting = i;
+            *lines = l.lines;
+        }
         if (i == 0 || !ach_goes_on(s, &entries[first], &entries[i], cents)) {
             first = i;
             cents = 0;
-            l.lines += 2 + offset + (ach_has_offset_batch(s, entries[i].transfer->sec) ? 2 : 0);
+            l.lines += 2 + offset + (ach_has_offset_batch(s, entries[i].transfer->sec) ? 2 * offset : 0);
             l.traces += offset;
         }
         cents += amount;
@@ -374,7 +434,7 @@ size_t ach_fit_lines(const struct settings *s, const struct ach_entry *entries, 
         l.sums[side] += amount;
         l.sums[side == SIDE_DEBIT ? SIDE_CREDIT : SIDE_DEBIT] += offset > 0 ? amount : 0;
         if (is_over(&l, &max)) {
-            return i;
+            return fitting;
         }
     }
     *lines = l.lines;

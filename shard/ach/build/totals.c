@@ -15,9 +15,11 @@ void seal_totals(struct command_seal *seal, const struct ach_totals *built, cons
                                         .lines = built->lines,
                                         .hash = (built->hash + ENTRY_HASH_MODULUS - built->offsets_hash) %
                                                 ENTRY_HASH_MODULUS};
+    seal->covered.n = 0;
     for (size_t i = 0; i < count; i++) {
         bool is_debit = entries[i].transfer->side == SIDE_DEBIT;
         (is_debit ? &seal->totals.debit : &seal->totals.credit)->n += ach_amount(&entries[i]).n;
+        seal->covered.n += is_debit && entries[i].is_covered ? ach_amount(&entries[i]).n : 0;
     }
     seal->offsets_count = built->offsets_count;
     seal->offsets_hash = built->offsets_hash;

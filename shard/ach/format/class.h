@@ -14,12 +14,7 @@ struct ach_class {
     bool is_business;    /* Zero-dollar codes with remittance. */
     bool is_debit;       /* Debits only, but for reversals. */
     bool may_lack_name;
-    bool has_serial; /* A converted check: its number stands in the identification. */
-    enum {
-        ACH_TYPE_NONE,
-        ACH_TYPE_MAY,
-        ACH_TYPE_MUST
-    } payment_type;             /* In the place of discretionary data. */
+    bool has_serial;            /* A converted check: its number stands in the identification. */
     enum ach_record_kind entry; /* Its layout. */
     const char *description;    /* Filled up with blanks: the only one, but for reversals; NULL: any. */
     uint32_t max_cents;         /* Of an entry; 0: the field's own limit. */

@@ -19,6 +19,9 @@ struct ach_entry {
     /* Made by ach_slim(): transfer stands for all of one batch and says no more than what that is. What
      * else the file needs of it comes from a struct ach_source, when it is its turn. */
     bool is_slim;
+    /* Written by ach_order(): all entries of its unit are here and balance each other, so they share a file and get no
+     * offset. */
+    bool is_covered;
 };
 
 static inline struct cents ach_amount(const struct ach_entry *e)

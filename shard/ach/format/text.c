@@ -27,6 +27,14 @@ static struct span without_blanks_behind(struct span s)
     return s;
 }
 
+struct span text_unindented(struct span s)
+{
+    while (s.n > 0 && s.p[0] == ' ') {
+        s = span_of(s.p + 1, s.n - 1);
+    }
+    return s;
+}
+
 int text_cmp_written(struct span a, struct span b, bool upper)
 {
     a = without_blanks_behind(a);

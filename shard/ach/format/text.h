@@ -22,6 +22,9 @@ bool text_is_digits(struct span s);
  * ends, and in upper case if upper. */
 int text_cmp_written(struct span a, struct span b, bool upper);
 
+/* Return s without the blanks at its start. */
+struct span text_unindented(struct span s);
+
 /* One text on its way into a field. */
 struct text_rule {
     const char *key; /* As people write it. */

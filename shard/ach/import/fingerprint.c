@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <stdlib.h>
 
 #include "shard/ach/format/records.h"
 #include "shard/ach/import/intake.h"
@@ -56,7 +55,8 @@ void fingerprint_stored(struct span hash, const struct keyring *keys, uint8_t ou
     }
 }
 
-struct span fingerprint_batches(struct span file, const struct keyring *keys, struct arena *a)
+struct span fingerprint_batches(struct span file, uint32_t last_trace, const struct keyring *keys,
+                                struct arena *a)
 {
     uint8_t *records = arena_array(a, SEAL_BATCHES_MAX, SEAL_BATCH_SIZE);
     struct ach_walk *walk = ach_walk_new((struct ach_content){.all = ach_without_base64(file, a)});
@@ -74,7 +74,7 @@ struct span fingerprint_batches(struct span file, const struct keyring *keys, st
         if (entry != NULL) {
             uint32_t trace = (uint32_t)(entry->trace % ((uint64_t)TRACE_SEQUENCE_MAX + 1));
             be32_put(record + 4, digest_is_none(&sum) ? trace : be32_get(record + 4));
-            be32_put(record + 8, trace);
+            be32_put(record + 8, digest_is_none(&sum) || trace <= last_trace ? trace : be32_get(record + 8));
             fingerprint_add(&sum, batch, entry);
             continue;
         }
@@ -120,20 +120,4 @@ struct span fingerprint_in(const struct transfer *t, const char *key)
     const uint8_t *end =
         at == NULL ? NULL : memchr(at + n, '"', t->metadata.n - (size_t)(at + n - t->metadata.p));
     return end == NULL ? SPAN_NONE : span_of(at + n, (size_t)(end - at) - n);
-}
-
-uint32_t fingerprint_unit_size(const struct transfer *t)
-{
-    struct span places = fingerprint_in(t, FINGERPRINT_UNIT_KEY);
-    struct span file;
-    uint64_t place = 0;
-    char text[48];
-    char *rest;
-
-    if (places.n == 0 || !ach_intake_split(t->id, &file, &place)) {
-        return 0;
-    }
-    uint64_t first = strtoull(span_cstr(places, text, sizeof text), &rest, 10);
-    uint64_t last = *rest == '-' ? strtoull(rest + 1, NULL, 10) : 0;
-    return first == place && last > first && last - first < UINT32_MAX ? (uint32_t)(last - first + 1) : 0;
 }

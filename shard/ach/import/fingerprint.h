@@ -10,8 +10,7 @@
 
 #define FINGERPRINT_BATCH_KEY "batch_hash"
 #define FINGERPRINT_FILE_KEY "file_control" /* Only the file's first payment has it. */
-#define FINGERPRINT_UNIT_KEY \
-    "balanced" /* "3-7": the places in the file of a batch whose debits equal its credits. */
+#define FINGERPRINT_UNIT_KEY "balanced" /* "3-7": the places in the file of the payment's unit (survey.h). */
 #define FINGERPRINT_FILE_SIZE 80
 
 /* Add an entry to its batch's hash, which starts as zeros. The order of entries and their trace numbers do not count. */
@@ -20,8 +19,10 @@ void fingerprint_add(struct digest *sum, const struct ach_parsed_batch *b, const
 /* Write the fingerprint that is stored for a batch's hash, as metadata spells that. With keys it is keyed, so that nobody can
  * test a guessed batch against a disk. keys is NULL if the shard encrypts nothing. */
 void fingerprint_stored(struct span hash, const struct keyring *keys, uint8_t out[BATCH_PRINT_SIZE]);
-/* Return command_seal.batches for a file that was built, in the arena. keys is as above. */
-struct span fingerprint_batches(struct span file, const struct keyring *keys, struct arena *a);
+/* Return command_seal.batches for a file that was built, in the arena. keys is as above. last_trace is the
+ * trace sequence number of its last payment. Added offsets are numbered behind that, and do not extend a batch's range. */
+struct span fingerprint_batches(struct span file, uint32_t last_trace, const struct keyring *keys,
+                                struct arena *a);
 
 /* Write the creation date (YYMMDD, at the start), time and modifier, the entry hash and the totals of a file from its
  * header and control records. */
@@ -31,8 +32,5 @@ void fingerprint_of_seal(const struct command_seal *seal, char out[FINGERPRINT_F
 
 /* Return the text under one of these keys in t's metadata. It is empty if t has none, or is not from a NACHA file. */
 struct span fingerprint_in(const struct transfer *t, const char *key);
-
-/* Return the number of entries of the balanced batch that starts with t, or 0. */
-uint32_t fingerprint_unit_size(const struct transfer *t);
 
 #endif

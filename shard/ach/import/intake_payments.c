@@ -7,6 +7,7 @@
 #include "shard/ach/rules/admit.h"
 #include "shard/ach/verify/check_part.h"
 #include "shard/ach/import/intake_part.h"
+#include "shard/ach/import/preserve.h"
 #include "shard/ach/build/passed.h"
 #include "shard/ach/rules/refusal.h"
 #include "shard/ach/format/text.h"
@@ -14,6 +15,7 @@
 #include "proto/level.h"
 
 #define WHY_SIZE 320
+#define FRAME_LINES 2 /* Header and control of a file. */
 
 /* What all payments of a batch share. */
 struct company {
@@ -21,8 +23,7 @@ struct company {
     const struct originator_settings *originator;
     struct day effective;
     struct day creation; /* Of the file. */
-    size_t first, last;  /* Places in the file of its entries, if their debits equal their credits; else 0. */
-    struct digest hash;  /* fingerprint_add(); zeros: its payments carry none. */
+    struct batch_survey survey;
     bool same_day;
     bool is_renamed; /* The originator's name or discretionary data are others. */
     bool is_told;    /* Something about its header, which is wrong with each of them. */
@@ -57,7 +58,11 @@ static bool is_same_company(const struct settings *s, const struct originator_se
 struct fitting {
     const struct originator_settings *best;  /* NULL: none has its identification. */
     const struct originator_settings *other; /* Fits as well, and it matters which is taken; or NULL. */
-    bool is_exact;                           /* Not by the identification alone. */
+    enum fit {
+        FIT_ID,
+        FIT_NAME,
+        FIT_ALL
+    } fit; /* What matches. Only from LEVEL_AS_SUBMITTED on is there FIT_NAME. */
 };
 
 static struct fitting fitting_of(const struct settings *s, const struct ach_parsed_batch *b)
@@ -68,10 +73,14 @@ static struct fitting fitting_of(const struct settings *s, const struct ach_pars
         if (!is_of_shard(s, o) || text_cmp_written(o->company_id, b->company_id, false) != 0) {
             continue;
         }
-        bool is_exact = is_written_alike(s, o, b->company_name, b->discretionary);
-        if (f.best == NULL || (is_exact && !f.is_exact)) {
-            f = (struct fitting){.best = o, .is_exact = is_exact};
-        } else if (is_exact == f.is_exact && !is_same_company(s, f.best, o)) {
+        bool is_named =
+            s->level >= LEVEL_AS_SUBMITTED && is_written_alike(s, o, b->company_name, o->discretionary);
+        enum fit fit = is_written_alike(s, o, b->company_name, b->discretionary) ? FIT_ALL
+                       : is_named                                                ? FIT_NAME
+                                                                                 : FIT_ID;
+        if (f.best == NULL || fit > f.fit) {
+            f = (struct fitting){.best = o, .fit = fit};
+        } else if (fit == f.fit && !is_same_company(s, f.best, o)) {
             f.other = o;
         }
     }
@@ -85,7 +94,7 @@ static const struct originator_settings *originator_of(struct ach_intake *in, co
     const struct fitting f = fitting_of(s, b);
     /* Where a batch that is passed on says other things its header stays as it is. */
     bool is_passed = sec_parse_passed(b->sec) != SEC_NONE;
-    bool is_known = f.best != NULL && (f.is_exact || is_passed || intake_forgives(in, ACH_RULE_COMPANY));
+    bool is_known = f.best != NULL && (f.fit != FIT_ID || is_passed || intake_forgives(in, ACH_RULE_COMPANY));
     char id[COMPANY_ID_SIZE_MAX + 1];
     char aba[ABA_TEXT_SIZE];
     char name[NAME_SIZE_MAX + 1];
@@ -100,8 +109,9 @@ static const struct originator_settings *originator_of(struct ach_intake *in, co
                    span_cstr(f.best->name, name, sizeof name), span_cstr(f.other->name, other, sizeof other));
     } else if (f.best != NULL) {
         check_tell(intake_at(in, b->line), ACH_RULE_COMPANY, COLUMN(BH_COMPANY_NAME),
-                   "the company name or discretionary data does not match originator %s, which has this "
+                   "the company name%s does not match originator %s, which has this "
                    "company ID. Correct the batch header or the originator's settings",
+                   s->level < LEVEL_AS_SUBMITTED ? " or discretionary data" : "",
                    span_cstr(f.best->name, name, sizeof name));
     } else {
         check_tell(
@@ -184,13 +194,14 @@ static struct span metadata_of(const struct ach_intake *in, const struct company
         add_text(&json, "company_name", c->batch->company_name);
         add_text(&json, "company_data", c->batch->discretionary);
     }
-    if (!digest_is_none(&c->hash)) {
+    if (!digest_is_none(&c->survey.hash)) {
         add_text(&json, FINGERPRINT_BATCH_KEY,
-                 span_str(hex_text(span_of(c->hash.b, BATCH_PRINT_SIZE), sha256)));
+                 span_str(hex_text(span_of(c->survey.hash.b, BATCH_PRINT_SIZE), sha256)));
         add_text(&json, FINGERPRINT_FILE_KEY, is_first ? span_str(in->control) : SPAN_NONE);
     }
-    if (c->first != 0) {
-        bytes_printf(&json, ",\"" FINGERPRINT_UNIT_KEY "\":\"%zu-%zu\"", c->first, c->last);
+    if (c->survey.unit.first != 0) {
+        bytes_printf(&json, ",\"" FINGERPRINT_UNIT_KEY "\":\"%" PRIu32 "-%" PRIu32 "\"", c->survey.unit.first,
+                     c->survey.unit.first + c->survey.unit.count - 1);
     }
     bytes_printf(&json, "}");
     struct span text = arena_dup(a, span_bytes(&json));
@@ -217,7 +228,9 @@ static void judge(struct ach_intake *in, const struct settings *s, struct compan
                   const struct transfer *t, uint64_t line)
 {
     struct rejection r;
-    if (transfer_admit(s, t, c->creation, &r)) {
+    struct transfer matched = *t; /* Only the leader can find a reversal's original. */
+    matched.reverses = transfer_is_file_reversal(t) && !t->prenote ? t->id : SPAN_NONE;
+    if (transfer_admit(s, &matched, c->creation, &r)) {
         return;
     }
     enum transfer_field field = r.field;
@@ -259,10 +272,8 @@ struct ach_payments {
     struct ach_intake *in;
     const struct settings *settings;
     struct ach_walk *walk;
-    /* A second walk runs one batch ahead, to hash it. NULL: payments carry no fingerprints. */
-    struct ach_walk *ahead;
-    const struct ach_parsed_batch *ahead_batch; /* What it has read last, and not hashed yet; or NULL. */
-    const struct ach_parsed_entry *ahead_entry;
+    struct bytes surveys; /* struct batch_survey of each batch, from LEVEL_STATUS on. */
+    size_t surveys_at;
     size_t skipped_line; /* Of the batch whose remaining entries are skipped; 0: none. */
     bool is_judging;     /* The first pass: it reports findings and adds up the totals. */
     size_t count;
@@ -352,6 +363,9 @@ static void take_entry(struct ach_payments *p, const struct ach_parsed_entry *re
                    e.code);
     } else if (c->originator != NULL) {
         t->originator = c->originator->name;
+        if (p->settings->level >= LEVEL_AS_SUBMITTED) {
+            preserve_entry(p->settings, c->originator, c->batch, &c->survey, (uint32_t)p->count, a, t);
+        }
         if (p->is_judging) {
             judge(in, p->settings, c, t, e.line);
         }
@@ -359,35 +373,36 @@ static void take_entry(struct ach_payments *p, const struct ach_parsed_entry *re
     t->trace_sequence = kept_trace(p, &e);
 }
 
-static void stop_hashing(struct ach_payments *p)
+/* Return zeros if the batch cannot be read to its end, or the level has no use for it. */
+static struct batch_survey survey_of(struct ach_payments *p, size_t line)
 {
-    if (p->ahead != NULL) {
-        ach_walk_free(p->ahead);
-        p->ahead = NULL;
+    const struct batch_survey *all = (const void *)p->surveys.p;
+    size_t count = p->surveys.n / sizeof *all;
+
+    while (p->surveys_at < count && all[p->surveys_at].line < line) {
+        p->surveys_at++;
     }
+    return p->surveys_at < count && all[p->surveys_at].line == line ? all[p->surveys_at]
+                                                                    : (struct batch_survey){.line = 0};
 }
 
-/* The other walk reports what cannot be read. */
-static void survey_batch(struct ach_payments *p, size_t line)
+/* An offset is never separated from its entries, so all of them must fit into one file. */
+static void judge_unit(struct ach_intake *in, const struct shard_settings *s, const struct batch_survey *b)
 {
-    int64_t debit = 0;
-    int64_t credit = 0;
-    size_t count = 0;
-    char why[WHY_SIZE];
+    char dollars[DOLLARS_TEXT_SIZE];
+    uint64_t lines = b->unit.records + FRAME_LINES;
 
-    while (p->ahead != NULL && (p->ahead_batch == NULL || p->ahead_batch->line <= line)) {
-        if (p->ahead_batch != NULL && p->ahead_batch->line == line && p->ahead_entry != NULL) {
-            fingerprint_add(&p->company.hash, p->ahead_batch, p->ahead_entry);
-            *(p->ahead_entry->code % 10 >= 5 ? &debit : &credit) += p->ahead_entry->amount.n;
-            count++;
-        }
-        if (ach_walk_next(p->ahead, &p->ahead_batch, &p->ahead_entry, why, sizeof why) != SG_OK) {
-            stop_hashing(p);
-        }
-    }
-    if (debit > 0 && debit == credit) {
-        p->company.first = p->count + 1;
-        p->company.last = p->count + count;
+    lines += (ACH_BLOCKING_FACTOR - lines % ACH_BLOCKING_FACTOR) % ACH_BLOCKING_FACTOR;
+    if (lines > s->max_lines) {
+        check_tell(intake_at(in, b->line), ACH_RULE_PAYMENT, 0,
+                   "this batch and its offset need one file of %" PRIu64 " lines. Raise limits.max_lines, or "
+                   "split the batch and give each part its own offset",
+                   lines);
+    } else if (b->unit.cents > s->max_file_cents.n) {
+        check_tell(intake_at(in, b->line), ACH_RULE_PAYMENT, 0,
+                   "this batch and its offset need one file of %s. Raise limits.max_file_cents, or split the "
+                   "batch and give each part its own offset",
+                   dollars_text((struct cents){b->unit.cents}, dollars));
     }
 }
 
@@ -404,7 +419,11 @@ static void take_batch(struct ach_payments *p, const struct ach_parsed_batch *b)
             (int)b->sec.n, b->sec.n > 0 ? (const char *)b->sec.p : "");
     } else {
         p->company = company_of(p->in, p->settings, ach_walk_file(p->walk), b);
-        survey_batch(p, b->line);
+        p->company.survey = survey_of(p, b->line);
+        if (p->is_judging && p->company.survey.unit.first != 0 &&
+            p->company.survey.unit.first == p->company.survey.first) {
+            judge_unit(p->in, &p->settings->shard, &p->company.survey);
+        }
     }
 }
 
@@ -417,7 +436,7 @@ static void tell_unread(struct ach_intake *in, const char *why)
     check_tell(intake_at(in, line), ACH_RULE_ORDER, (unsigned)column, "%s", end + strspn(end, ": "));
 }
 
-struct ach_payments *ach_payments_new(struct ach_intake *in, const struct settings *s)
+static struct ach_payments *payments_new(struct ach_intake *in, const struct settings *s, bool wants_hashes)
 {
     char odfi[BH_ODFI_SIZE + 1];
     struct ach_payments *p = mem_alloc(sizeof *p);
@@ -427,15 +446,22 @@ struct ach_payments *ach_payments_new(struct ach_intake *in, const struct settin
     *p = (struct ach_payments){.in = in,
                                .settings = s,
                                .walk = ach_walk_new(in->file),
-                               .ahead = s->level >= LEVEL_STATUS ? ach_walk_new(in->file) : NULL,
                                .trace_prefix = prefix,
                                .last_trace = prefix};
+    if (s->level >= LEVEL_STATUS) {
+        survey_file(in->file, wants_hashes, &p->surveys);
+    }
     return p;
+}
+
+struct ach_payments *ach_payments_new(struct ach_intake *in, const struct settings *s)
+{
+    return payments_new(in, s, true);
 }
 
 void ach_payments_free(struct ach_payments *p)
 {
-    stop_hashing(p);
+    bytes_release(&p->surveys);
     ach_walk_free(p->walk);
     mem_free(p);
 }
@@ -490,14 +516,11 @@ static void judge_traces(const struct ach_payments *p)
 /* The first pass. If in->transfers is set, it keeps the payments there and their texts in a; otherwise it resets a. */
 static enum sg_err judge_all(struct ach_intake *in, const struct settings *s, struct arena *a)
 {
-    struct ach_payments *p = ach_payments_new(in, s);
+    struct ach_payments *p = payments_new(in, s, in->transfers != NULL); /* Else its payments are not sent. */
     struct transfer t;
     uint64_t line;
     char aba[ABA_TEXT_SIZE];
     p->is_judging = true;
-    if (in->transfers == NULL) {
-        stop_hashing(p); /* These payments are not sent. */
-    }
     in->keeps_traces = s->shard.keep_traces;
     if (in->destination.n != 0 && in->destination.n != s->shard.routing_number.n) {
         check_tell(intake_at(in, 1), ACH_RULE_DESTINATION, COLUMN(FH_DESTINATION),

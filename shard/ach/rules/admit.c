@@ -4,6 +4,7 @@
 #include "proto/transfer_check.h"
 #include "shard/ach/rules/validate.h"
 #include "shard/ach/format/text.h"
+#include "shard/ach/import/intake.h"
 
 /* Who has a list sends nothing beside it. */
 static bool is_allowed(uint32_t bits, unsigned one)
@@ -27,6 +28,10 @@ static void admit_to_shard(const struct settings *s, const struct transfer *t, s
         rejection_add(r, FIELD_TRACE_SEQUENCE,
                       "trace_sequence: this routing number assigns its own trace numbers (setting "
                       "trace_numbers), so the payment cannot keep its own");
+    }
+    if (t->from_file && !ach_intake_is_payment(t->id)) {
+        rejection_add(r, FIELD_ID,
+                      "id: an entry of a NACHA file needs the file's ID, followed by its place there");
     }
     if (s->level >= LEVEL_MICRO_ADMIT) {
         ach_micro_debit_check(t, r);

@@ -105,7 +105,9 @@ static enum sg_err originators_check(const struct settings *s, char *why, size_t
         const struct text_rule rules[] = {
             {"company_name", o->company_name, BH_COMPANY_NAME_SIZE, true},
             {"company_id", o->company_id, BH_COMPANY_ID_SIZE, true},
-            {"discretionary", o->discretionary, BH_DISCRETIONARY_SIZE, false},
+            {"discretionary",
+             s->level >= LEVEL_AS_SUBMITTED ? text_unindented(o->discretionary) : o->discretionary,
+             BH_DISCRETIONARY_SIZE, false},
         };
         enum sg_err err = text_check_all(rules, sizeof rules / sizeof *rules, why, why_size);
         if (err == SG_OK && s->shard.balanced) {

@@ -94,11 +94,7 @@ struct span stream_lot(const struct settings *s, const struct transfer *t)
     if (t->trace_sequence == 0 && (stream == NULL || !stream->apart)) {
         return SPAN_NONE;
     }
-    size_t n = ach_intake_is_payment(t->id) ? t->id.n : 0;
-    while (n > 0 && t->id.p[n - 1] != '-') {
-        n--;
-    }
-    return n > 0 ? span_of(t->id.p, n) : t->originator;
+    return ach_intake_is_payment(t->id) ? transfer_file_prefix(t) : t->originator;
 }
 
 size_t stream_endpoints(const struct shard_settings *s, struct span out[STREAMS_MAX])

@@ -14,7 +14,6 @@ CHECK_STATIC(CHECK_SERIAL_SIZE_MAX_POP == (int)PO_SERIAL_SIZE, "a number that is
 
 /* Header and control of the file and of one batch. */
 #define FRAME_LINES 4
-#define MICRO_CREDITS 2 /* To one account, as they are in use; a debit takes back no more. */
 
 void ach_odfi(const struct shard_settings *s, char out[9])
 {
@@ -55,6 +54,11 @@ static bool has_class(const struct transfer *t)
     return t->sec > SEC_NONE && t->sec < SECS_ALL;
 }
 
+static bool is_foreign(const struct settings *s, const struct transfer *t)
+{
+    return s->level >= LEVEL_AS_SUBMITTED && transfer_may_be_foreign(t);
+}
+
 /* What every entry needs, whatever its SEC code. */
 static void entry_check(uint32_t level, const struct transfer *t, struct rejection *r)
 {
@@ -90,11 +94,11 @@ static void entry_check(uint32_t level, const struct transfer *t, struct rejecti
     }
 }
 
-/* Nacha's rule for micro-entries: debits come to no more than the credits. */
+/* Nacha's rule for micro-entries: debits come to no more than the credits. In a unit they are equal. */
 void ach_micro_debit_check(const struct transfer *t, struct rejection *r)
 {
     if (text_is_upper(t->entry_description, "ACCTVERIFY") && t->side == SIDE_DEBIT &&
-        t->amount.n > (int64_t)MICRO_CREDITS * MICRO_ENTRY_MAX_CENTS) {
+        t->amount.n > MICRO_DEBIT_MAX_CENTS && t->unit_size == 0) {
         rejection_add(r, FIELD_AMOUNT,
                       "amount: a micro-entry debit (ACCTVERIFY) must be at most $1.98, because it offsets "
                       "two credits of less than $1.00 each");
@@ -102,18 +106,19 @@ void ach_micro_debit_check(const struct transfer *t, struct rejection *r)
 }
 
 /* What stands in the places that entry classes use differently. */
-static void place_check(const struct sec_rules *k, const struct transfer *t, struct rejection *r)
+static void place_check(const struct sec_rules *k, const struct transfer *t, bool is_foreign,
+                        struct rejection *r)
 {
     bool has_type = t->payment_type == 'R' || t->payment_type == 'S';
     bool has_serial = t->check_serial.n > 0;
     bool has_terminal = t->terminal_city.n > 0 && t->terminal_state.n > 0;
-    if ((k->payment_type == SEC_MUST && !has_type) ||
+    if ((k->payment_type == SEC_MUST && !has_type && !is_foreign) ||
         (t->payment_type != 0 && !(has_type && k->payment_type != SEC_NEVER))) {
         rejection_add(r, FIELD_PAYMENT_TYPE,
                       "payment_type: must be R or S. It is required for WEB, optional for TEL, and not "
                       "allowed otherwise");
     }
-    if (k->payment_type != SEC_NEVER && t->discretionary.n > 0) {
+    if (k->payment_type != SEC_NEVER && t->discretionary.n > 0 && (has_type || !is_foreign)) {
         rejection_add(r, FIELD_DISCRETIONARY,
                       "discretionary: not allowed for WEB and TEL, which use this field for payment_type");
     }
@@ -157,7 +162,7 @@ static void sec_check(const struct settings *s, const struct transfer *t, struct
         rejection_add(r, FIELD_AMOUNT, "amount: %s allows at most %s", k->name,
                       dollars_text((struct cents){k->max_cents}, limit));
     }
-    place_check(k, t, r);
+    place_check(k, t, is_foreign(s, t), r);
 }
 
 /* Spaces in account numbers are removed, so they do not count. */
@@ -172,8 +177,8 @@ static void account_check(struct span account, bool is_passed, struct rejection 
     }
 }
 
-/* Of an encrypted one, what can be seen. */
-static void fields_check(const struct transfer *t, struct rejection *r)
+/* Of an encrypted one, what can be seen. Other software may right-justify a text. */
+static void fields_check(const struct transfer *t, bool may_indent, struct rejection *r)
 {
     const struct sec_rules *k = sec_rules(t->sec);
     bool is_clear = t->cipher.n == 0;
@@ -202,8 +207,11 @@ static void fields_check(const struct transfer *t, struct rejection *r)
         account_check(t->account, is_passed, r);
     }
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
-        const struct text_rule *rule = &texts[i].rule;
-        if ((rule->text.n > 0 || rule->mandatory) && text_check_all(rule, 1, why, sizeof why) != SG_OK) {
+        struct text_rule rule = texts[i].rule;
+        if (may_indent && rule.text.n <= rule.size_max) {
+            rule.text = text_unindented(rule.text);
+        }
+        if ((rule.text.n > 0 || rule.mandatory) && text_check_all(&rule, 1, why, sizeof why) != SG_OK) {
             rejection_add(r, texts[i].field, "%s", why);
         }
     }
@@ -242,7 +250,7 @@ void ach_validate_all(const struct settings *s, const struct transfer *t, struct
         rejection_add(r, FIELD_SEC, "%s", why);
     }
     if (has_class(t)) {
-        fields_check(t, r);
+        fields_check(t, is_foreign(s, t), r);
     }
     size_check(s, t, r);
 }

@@ -84,6 +84,8 @@ struct ach_check {
     const struct ach_class *class;
     unsigned service_class;
     bool is_reversal, has_forward, has_inbound; /* The batch, so far. */
+    uint64_t
+        micro_debit_line; /* Of the batch's first micro-entry debit that only an offset may be; 0: none. */
     struct ach_check_sums batch;
     uint8_t entry[ACH_RECORD_SIZE]; /* The last one, */
     uint64_t entry_line;            /* 0: there is none whose addenda may follow. */

@@ -1,6 +1,7 @@
 /* A batch's header and control. */
 #include <inttypes.h>
 
+#include "shard/ach/format/text.h"
 #include "shard/ach/verify/check_part.h"
 
 static bool is_banking_day(struct day day)
@@ -49,6 +50,11 @@ static void batch_dates(struct ach_check *c, const uint8_t *r)
     }
 }
 
+bool check_is_described(const uint8_t *header, const char *description)
+{
+    return text_is_upper(span_of(header + BH_DESCRIPTION_AT, BH_DESCRIPTION_SIZE), description);
+}
+
 /* Descriptions with a meaning of their own are known by these very letters. */
 static void batch_names(struct ach_check *c, const uint8_t *r)
 {
@@ -63,7 +69,7 @@ static void batch_names(struct ach_check *c, const uint8_t *r)
         check_tell(c, ACH_RULE_MANDATORY, COLUMN(BH_DESCRIPTION), "the entry description is blank or zeros");
     }
     const char *only = c->class == NULL || c->is_reversal ? NULL : c->class->description;
-    if (only != NULL && !IS(r, BH_DESCRIPTION, only)) {
+    if (only != NULL && !check_is_described(r, only)) {
         check_tell(c, ACH_RULE_BATCH_HEADER, COLUMN(BH_DESCRIPTION),
                    "the entry description of %.3s must be %s", c->class->code, only);
     } else if (verify_is_in_wrong_case(r + BH_DESCRIPTION_AT)) {
@@ -87,7 +93,8 @@ void check_batch_header(struct ach_check *c, const uint8_t *r)
     c->has_trace = false;
     c->has_forward = false;
     c->has_inbound = false;
-    c->is_reversal = IS(r, BH_DESCRIPTION, "REVERSAL  ");
+    c->micro_debit_line = 0;
+    c->is_reversal = check_is_described(r, "REVERSAL  ");
     c->class = ach_class_of(r + BH_SEC_AT);
     c->service_class = DIGITS(r, BH_SERVICE_CLASS, &n) ? (unsigned)n : 0;
     bool is_advice = c->service_class == 280 && IS(r, BH_SEC, "ADV");
@@ -163,4 +170,9 @@ void check_batch_control(struct ach_check *c, const uint8_t *r)
     c->total.records += c->batch.records;
     c->total.debit += c->batch.debit;
     c->total.credit += c->batch.credit;
+    if (c->micro_debit_line != 0 && c->batch.debit != c->batch.credit && c->total.debit != c->total.credit) {
+        check_tell_at(c, c->micro_debit_line, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT),
+                      "a micro-entry debit (ACCTVERIFY) must be at most $1.98, unless it is the offset of "
+                      "the credits before it");
+    }
 }

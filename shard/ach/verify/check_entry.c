@@ -82,6 +82,21 @@ static void amount_look(struct ach_check *c, struct code code, uint64_t cents)
                    cents == 0 ? "only a prenote or zero-dollar entry can have an amount of zero"
                               : "the amount of a prenote or zero-dollar entry must be zero");
     }
+    if (!is_ruled || !check_is_described(c->header, "ACCTVERIFY")) {
+        return;
+    }
+    if (!code.is_debit && cents > MICRO_ENTRY_MAX_CENTS) {
+        check_tell(c, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT),
+                   "a micro-entry credit (ACCTVERIFY) must be less than $1.00");
+    }
+    if (code.is_debit && cents > MICRO_DEBIT_MAX_CENTS && c->micro_debit_line == 0) {
+        c->micro_debit_line = c->line;
+    }
+}
+
+static bool is_capital(uint8_t c)
+{
+    return c >= 'A' && c <= 'Z';
 }
 
 /* What an entry class asks of the receivers' entries, and not of the originator's own, which
@@ -107,11 +122,6 @@ static void receiver_look(struct ach_check *c, uint64_t line, const uint8_t *r)
                        dollars_text((struct cents){class->max_cents}, limit));
         check_tell_at(c, line, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT), text);
     }
-    if (!code.is_debit && IS(c->header, BH_DESCRIPTION, "ACCTVERIFY") && DIGITS(r, ED_AMOUNT, &cents) &&
-        cents > MICRO_ENTRY_MAX_CENTS) {
-        check_tell_at(c, line, ACH_RULE_AMOUNT, COLUMN(ED_AMOUNT),
-                      "a micro-entry credit (ACCTVERIFY) must be less than $1.00");
-    }
     if (class->has_serial &&
         (class->entry == ACH_ENTRY_POP ? IS_NOTHING(r, PO_SERIAL) : IS_NOTHING(r, ED_INDIVIDUAL_ID))) {
         (void)snprintf(text, sizeof text, "%.3s requires the check serial number", class->code);
@@ -120,22 +130,36 @@ static void receiver_look(struct ach_check *c, uint64_t line, const uint8_t *r)
     if (class->entry == ACH_ENTRY_POP && (IS_NOTHING(r, PO_CITY) || IS_NOTHING(r, PO_STATE))) {
         check_tell_at(c, line, ACH_RULE_MANDATORY, COLUMN(PO_CITY),
                       "the terminal's city or state is missing");
+    } else if (class->entry == ACH_ENTRY_POP &&
+               !(is_capital(r[PO_STATE_AT]) && is_capital(r[PO_STATE_AT + 1]))) {
+        check_tell_at(c, line, ACH_RULE_MANDATORY, COLUMN(PO_STATE),
+                      "the terminal's state must be two capital letters");
     }
 }
 
-/* The last entry of a mixed batch, if it makes debits and credits equal: known by what follows. A debit-only class
- * has no such exception. */
+/* The last entry of a mixed batch, if it makes debits and credits equal: known by what follows. */
 static bool is_offset(const struct ach_check *c, uint8_t next)
 {
-    return (c->class == NULL || !c->class->is_debit) && next == '8' && c->addenda == 0 &&
-           c->batch.debit == c->batch.credit && c->batch.debit > 0;
+    return next == '8' && c->addenda == 0 && c->batch.debit == c->batch.credit && c->batch.debit > 0;
+}
+
+/* A debit-only class has no exception for an offset. Submitted as payments, the offset gets a batch of its own. */
+static void offset_look(struct ach_check *c, const uint8_t *r)
+{
+    char text[160];
+    if (c->class == NULL || !c->class->is_debit || c->is_reversal || r[ED_CODE_AT + 1] >= '5') {
+        return;
+    }
+    (void)snprintf(text, sizeof text,
+                   "%.3s allows only debits, so this offset belongs in a CCD batch. If you submit the file, "
+                   "Shardgate moves it into one",
+                   c->class->code);
+    check_tell_harmless_at(c, c->entry_line, ACH_RULE_CODE, COLUMN(ED_CODE), text);
 }
 
 static void fields_look(struct ach_check *c, const uint8_t *r)
 {
     const struct ach_class *class = c->class;
-    uint8_t type = r[ED_DISCRETIONARY_AT];
-    bool is_type = type == 'R' || type == 'S';
     bool is_ctx = class->entry == ACH_ENTRY_CTX;
     if (IS_NOTHING(r, ED_ACCOUNT)) {
         check_tell(c, ACH_RULE_MANDATORY, COLUMN(ED_ACCOUNT), "the account number is missing");
@@ -145,10 +169,6 @@ static void fields_look(struct ach_check *c, const uint8_t *r)
     if (!class->may_lack_name && (is_ctx ? IS_NOTHING(r, CX_NAME) : IS_NOTHING(r, ED_NAME))) {
         check_tell(c, ACH_RULE_MANDATORY, is_ctx ? COLUMN(CX_NAME) : COLUMN(ED_NAME),
                    "the receiver's name is missing");
-    }
-    if (class->payment_type == ACH_TYPE_MUST && !is_type) {
-        check_tell(c, ACH_RULE_MANDATORY, COLUMN(ED_DISCRETIONARY), "the payment type of %.3s must be R or S",
-                   class->code);
     }
 }
 
@@ -293,7 +313,9 @@ void check_entry_end(struct ach_check *c, uint8_t next)
     if (c->entry_line == 0) {
         return;
     }
-    if (c->service_class == 200 && !c->is_entry_cut && !is_offset(c, next)) {
+    if (c->service_class == 200 && !c->is_entry_cut && is_offset(c, next)) {
+        offset_look(c, e);
+    } else if (c->service_class == 200 && !c->is_entry_cut) {
         receiver_look(c, c->entry_line, e);
     }
     if (!c->is_entry_cut && !c->has_reason && !c->has_forward && is_inbound_entry(e) &&

@@ -15,6 +15,13 @@ void check_tell_at(struct ach_check *c, uint64_t line, enum ach_rule rule, unsig
 /* Tell of something that makes no payment uncertain (ach_finding.is_harmless). */
 void check_tell_harmless(struct ach_check *c, enum ach_rule rule, unsigned column, const char *text);
 
+/* The same about an earlier line. */
+void check_tell_harmless_at(struct ach_check *c, uint64_t line, enum ach_rule rule, unsigned column,
+                            const char *text);
+
+/* Return true if a batch header has this entry description, in any case. It is given in upper case, filled with blanks. */
+bool check_is_described(const uint8_t *header, const char *description);
+
 /* false: not all are digits, which check_characters() has told. */
 bool check_digits(const uint8_t *p, size_t size, uint64_t *out);
 #define DIGITS(record, field, out) check_digits((record) + field##_AT, field##_SIZE, out)

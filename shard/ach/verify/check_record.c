@@ -25,13 +25,19 @@ void check_tell(struct ach_check *c, enum ach_rule rule, unsigned column, const 
     check_tell_at(c, c->line, rule, column, text);
 }
 
-void check_tell_harmless(struct ach_check *c, enum ach_rule rule, unsigned column, const char *text)
+void check_tell_harmless_at(struct ach_check *c, uint64_t line, enum ach_rule rule, unsigned column,
+                            const char *text)
 {
     struct ach_finding finding = {
-        .line = c->line, .column = column, .rule = rule, .text = text, .is_harmless = true};
+        .line = line, .column = column, .rule = rule, .text = text, .is_harmless = true};
+    c->findings_count++;
+    c->found(c->impl, &finding);
+}
+
+void check_tell_harmless(struct ach_check *c, enum ach_rule rule, unsigned column, const char *text)
+{
     if (!c->is_cut) {
-        c->findings_count++;
-        c->found(c->impl, &finding);
+        check_tell_harmless_at(c, c->line, rule, column, text);
     }
 }
 

@@ -104,14 +104,6 @@ static bool is_account(const uint8_t *p)
     return p[0] != ' ' && chunk_is_zero((chunk)(left == ' ') & (chunk)(right != ' '));
 }
 
-static bool is_payment_type(const struct verifier *v, const uint8_t *p)
-{
-    bool is_blank = p[0] == ' ' && p[1] == ' ';
-    bool is_type = (p[0] == 'R' || p[0] == 'S') && p[1] == ' ';
-    return v->class->payment_type == ACH_TYPE_NONE || is_type ||
-           (v->class->payment_type == ACH_TYPE_MAY && is_blank);
-}
-
 /* The number of a converted check, and at a terminal where that stands. */
 static bool has_serial(const struct verifier *v, const uint8_t *record)
 {
@@ -136,9 +128,6 @@ static enum sg_err entry_fields(struct verifier *v, const uint8_t *record, bool 
     if (v->class->has_serial && !is_own && !has_serial(v, record)) {
         return verify_fail(v, "the check serial number or the terminal location is missing");
     }
-    if (!is_payment_type(v, record + ED_DISCRETIONARY_AT)) {
-        return verify_fail(v, "the payment type is not R or S (or blank for TEL)");
-    }
     if (record[ED_ADDENDA_AT] > '1') {
         return verify_fail(v, "the addenda indicator is not 0 or 1");
     }
@@ -152,6 +141,18 @@ static bool is_behind(const uint8_t *trace, const uint8_t *other)
     return head != be64_get(other)
                ? head > be64_get(other)
                : be64_get(trace + ED_TRACE_SIZE - 8) > be64_get(other + ED_TRACE_SIZE - 8);
+}
+
+/* Of an entry that balances its batch: return true if it is numbered behind all payments, as the offsets that the builder
+ * adds are. One that was submitted is numbered among them. */
+static bool is_numbered_apart(const struct verifier *v, const uint8_t *trace)
+{
+    size_t next = v->line + 2; /* Behind this batch's control and the next one's header. */
+    const uint8_t *entry = next < v->lines_count ? v->file.p + next * v->stride : NULL;
+    if (entry != NULL && entry[0] == '6') {
+        return !is_behind(entry + ED_TRACE_AT, trace);
+    }
+    return v->offset != NULL && is_behind(trace, v->offset);
 }
 
 static enum sg_err entry_trace(struct verifier *v, const uint8_t *trace, bool is_own)
@@ -341,7 +342,7 @@ enum sg_err verify_entry(struct verifier *v)
     bool is_own = is_offset(v, record);
     enum sg_err err = entry_fields(v, record, is_own);
     if (err == SG_OK) {
-        err = entry_trace(v, record + ED_TRACE_AT, is_own);
+        err = entry_trace(v, record + ED_TRACE_AT, is_own && is_numbered_apart(v, record + ED_TRACE_AT));
     }
     if (err == SG_OK) {
         err = entry_amount(v, record, is_own);

@@ -2,6 +2,7 @@
 
 #include <stddef.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "proto/base/fault.h"
 #include "shard/ach/build/order.h"
@@ -111,13 +112,10 @@ static bool passes_recheck(struct rows *r, const struct settings *s, const struc
 static bool follows_unit(struct rows *r, const struct window_row *w, const struct settings *s,
                          const struct transfer_row *row, struct transfer *dated, enum sg_err *err)
 {
-    struct unit u = {.index = 0};
+    uint64_t index = 0;
 
-    *err = row->unit == 0 ? SG_OK : unit_get(r, row->unit, &u);
-    if (*err == SG_OK && row->unit != 0) {
-        unit_date(s, u.is_next_day, dated);
-    }
-    return *err == SG_OK && u.index <= w->index;
+    *err = unit_follow(r, s, row, dated, &index);
+    return *err == SG_OK && index <= w->index;
 }
 
 /* A row in state PENDING. FIT_MEMBER: out is filled. FIT_UNFIT: why, unless NULL. */
@@ -303,6 +301,7 @@ void file_share_release(struct file_share *f)
 {
     ach_slims_free(f->slims);
     bytes_release(&f->entries);
+    bytes_release(&f->open_units);
 }
 
 struct ach_entry *file_share_entries(const struct file_share *f, size_t *count)
@@ -315,6 +314,38 @@ static bool is_full(const struct file_share *f, const struct shard_settings *s)
 {
     return f->lines > s->max_lines || f->lines > FILE_LINES_MAX ||
            f->sums[SIDE_DEBIT] > s->max_file_cents.n || f->sums[SIDE_CREDIT] > s->max_file_cents.n;
+}
+
+struct open_unit {
+    struct span file;
+    uint32_t first, missing;
+};
+
+/* Return the unit of t if some of it was found and some was not, or NULL. */
+static struct open_unit *open_unit_of(const struct file_share *f, const struct transfer *t)
+{
+    struct open_unit *units = (struct open_unit *)(void *)f->open_units.p;
+
+    for (size_t i = f->open_units.n / sizeof *units; t->unit_first != 0 && i > 0; i--) {
+        if (units[i - 1].first == t->unit_first && span_eq(units[i - 1].file, transfer_file_prefix(t))) {
+            return &units[i - 1];
+        }
+    }
+    return NULL;
+}
+
+static void count_in_unit(struct file_share *f, const struct transfer *t)
+{
+    struct open_unit *u = open_unit_of(f, t);
+
+    if (u == NULL && t->unit_first != 0) {
+        const struct open_unit begun = {arena_dup(f->arena, transfer_file_prefix(t)), t->unit_first,
+                                        t->unit_size - 1};
+        bytes_append(&f->open_units, &begun, sizeof begun);
+    } else if (u != NULL && --u->missing == 0) {
+        f->open_units.n -= sizeof *u;
+        memmove(u, f->open_units.p + f->open_units.n, sizeof *u);
+    }
 }
 
 static void take(struct file_share *f, struct settings *s, const struct member *m)
@@ -330,7 +361,8 @@ static void take(struct file_share *f, struct settings *s, const struct member *
     struct ach_entry slim = ach_slim(f->slims, &whole);
     bytes_append(&f->entries, &slim, sizeof(slim));
     f->lines += 1 + m->transfer.addenda_count;
-    f->sums[m->transfer.side] += m->transfer.amount.n; /* At most one amount over a file's limit. */
+    f->sums[m->transfer.side] += m->transfer.amount.n;
+    count_in_unit(f, &m->transfer);
 }
 
 static void count_unfit(struct member_walk *walk, const char *why)
@@ -361,10 +393,12 @@ enum sg_err state_window_file(struct rows *r, const struct window_row *w, struct
         }
         /* Parts of a NACHA file may have been accepted out of their order: those behind the break get another file. */
         bool is_back = fit == FIT_MEMBER && f->trace_last != 0 && m.transfer.trace_sequence <= f->trace_last;
-        fit = is_back ? FIT_APART : fit;
+        bool is_extra =
+            fit == FIT_MEMBER && is_full(f, &settings->shard) && open_unit_of(f, &m.transfer) == NULL;
+        fit = is_back || is_extra ? FIT_APART : fit;
         if (fit == FIT_MEMBER) {
             take(f, settings, &m);
-            f->is_full = is_full(f, &settings->shard);
+            f->is_full = is_full(f, &settings->shard) && f->open_units.n == 0;
         } else if (fit == FIT_UNFIT) {
             count_unfit(walk, why);
         } else if (fit == FIT_APART && f->apart == 0) {

@@ -10,6 +10,7 @@
 #include "shard/state/files/member.h"
 #include "shard/state/files/former.h"
 #include "shard/state/rows/store.h"
+#include "shard/state/transfers/unit.h"
 #include "storage/kept.h"
 
 #define WHY_SIZE 256
@@ -69,11 +70,12 @@ static bool is_dated(const struct file_rebuild *b, const struct transfer_row *ro
 /* The same judgement as when the file was sealed; what came out then stands in the row. Rules of input
  * that became stricter since a member was accepted do not count. */
 static bool is_as_sealed(const struct file_rebuild *b, const struct transfer_row *row,
-                         const struct transfer *t, size_t i, struct effective *effective)
+                         const struct transfer *t, const struct transfer *dated, size_t i,
+                         struct effective *effective)
 {
     char why[WHY_SIZE];
     return row->file == b->file.seal.file && row->trace == member_trace(&b->file.seal, i, t) &&
-           is_dated(b, row, t, effective) && ach_validate(&b->settings, t, why, sizeof(why)) == SG_OK;
+           is_dated(b, row, dated, effective) && ach_validate(&b->settings, t, why, sizeof(why)) == SG_OK;
 }
 
 /* Their content is read here to be judged, and once more to be written: all of a large file is more than this
@@ -94,9 +96,14 @@ static enum sg_err load_entries(struct rows *r, struct arena *a, struct file_reb
         if (err != SG_OK && err != SG_NOTFOUND) {
             break;
         }
-        if (t.cipher.n > 0) {
+        struct transfer dated = t;
+        uint64_t index = 0;
+        enum sg_err followed = unit_follow(r, &b->settings, &source.row, &dated, &index);
+        if (followed != SG_OK) {
+            err = followed;
+        } else if (t.cipher.n > 0) {
             err = SG_NOKEY; /* Nobody gave a keyring. */
-        } else if (!is_as_sealed(b, &source.row, &t, i, &effective)) {
+        } else if (!is_as_sealed(b, &source.row, &t, &dated, i, &effective)) {
             err = differs(why, why_size, "a payment has changed since the file was sealed");
         } else {
             const struct ach_entry whole = {.transfer = &t,

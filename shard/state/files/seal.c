@@ -16,6 +16,7 @@
 #include "shard/state/rows/modifier.h"
 #include "shard/state/rows/reason_show.h"
 #include "shard/state/transfers/reversal.h"
+#include "shard/state/transfers/unit.h"
 #include "shard/state/transfers/waiting.h"
 #include "shard/state/rows/file_batches.h"
 #include "shard/state/transfers/duplicate.h"
@@ -346,11 +347,16 @@ static const char *seal_judge_totals(const struct seal_work *s)
     return equal ? NULL : "its totals are not the sums over its members";
 }
 
-/* An offset balances a batch that moves money. */
+/* An offset balances a batch that moves money, unless its company has balanced it. */
 static const char *judge_offsets(const struct seal_work *s)
 {
     const struct command_seal *f = s->seal;
-    bool is_balanced = s->settings.shard.balanced && f->totals.debit.n + f->totals.credit.n > 0;
+    bool is_balanced =
+        s->settings.shard.balanced && f->totals.debit.n + f->totals.credit.n > 2 * f->covered.n;
+    if (f->covered.n > (s->level < LEVEL_AS_SUBMITTED ? 0 : f->totals.debit.n) ||
+        f->covered.n > f->totals.credit.n) {
+        return "its balanced batches come to more than its totals";
+    }
     bool fits = is_balanced ? f->offsets_count >= 1 && f->offsets_count <= f->totals.batches
                             : f->offsets_count == 0 && f->offsets_hash == 0;
     return fits ? NULL : "it lacks the offset entries that its settings require";
@@ -404,6 +410,25 @@ static struct day effective_of(const struct seal_work *s, size_t i, const struct
     return e.day;
 }
 
+static enum sg_err date_as_judged(struct apply *a, const struct seal_work *s, const struct transfer_row *row,
+                                  struct arena *scratch, struct transfer *t)
+{
+    struct transfer_row original;
+    uint64_t index = 0;
+    enum sg_err err = unit_follow(a->rows, &s->settings, row, t, &index);
+
+    if (err != SG_OK || t->after_prenote.n + t->reverses.n == 0) {
+        return err;
+    }
+    err = reversal_original(a->rows, t, scratch, &original);
+    err = err == SG_OK ? requeue_row_at(a->rows, s->index, scratch, &original) : err;
+    if (err == SG_OK) {
+        reversal_date(&s->settings, &original, t);
+        (void)reversal_is_due(&s->settings, &original, t);
+    }
+    return err;
+}
+
 static enum sg_err seal_member(struct apply *a, struct seal_work *s, size_t i, struct arena *scratch,
                                struct rates_count *rates)
 {
@@ -419,22 +444,17 @@ static enum sg_err seal_member(struct apply *a, struct seal_work *s, size_t i, s
     if (err != SG_OK) {
         return err;
     }
-    if (t.after_prenote.n > 0 || t.reverses.n > 0) { /* Date t as when it was judged. */
-        struct transfer_row original;
-        err = reversal_original(a->rows, &t, scratch, &original);
-        err = err == SG_OK ? requeue_row_at(a->rows, s->index, scratch, &original) : err;
-        if (err != SG_OK) {
-            return err;
-        }
-        reversal_date(&s->settings, &original, &t);
-        (void)reversal_is_due(&s->settings, &original, &t);
+    struct transfer dated = t;
+    err = date_as_judged(a, s, &row, scratch, &dated);
+    if (err != SG_OK) {
+        return err;
     }
     waiting_take(a, row.stream, t.side, t.amount);
     row.stream = s->seal->stream; /* Its own may be gone. */
     row.file = s->seal->file;
     row.trace =
         FAULT_BUG("kept-trace-by-place") ? s->seal->trace_start + (uint32_t)i : member_trace(s->seal, i, &t);
-    row.effective = effective_of(s, i, &t);
+    row.effective = effective_of(s, i, &dated);
     if (s->level >= LEVEL_STATUS) {
         int32_t days = row.effective.n - s->seal->creation_day.n;
         s->settle_days |= UINT64_C(1) << (days < 0 ? 0 : days > 63 ? 63 : days);

@@ -194,7 +194,7 @@ static enum sg_err forecast_day(struct slice *s, const struct settings *settings
 /* Was its submitter told a date that follows from the payment and the settings alone? */
 static bool has_promise(const struct transfer_row *row, const struct transfer *t)
 {
-    return row->held_index != row->index && row->requeued_index == 0 && row->unit == 0 &&
+    return row->held_index != row->index && row->requeued_index == 0 && t->batch_first == 0 &&
            transfer_original(t).n == 0 && t->dishonors == 0 && transfer_restore_note(row) == RESTORE_NONE;
 }
 

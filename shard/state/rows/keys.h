@@ -57,10 +57,11 @@
  *   0x49   file(8)                    place(8): its payments are put back, from this one on
  *   0x4a   file(8) other(8)           count(8): so many payments of the lower one went into the higher one
  *   0x50   fingerprint(16) file id    places(8, 8) of the first and last payment of that batch in the submitted NACHA file,
- *                                     its unit(8), and the id of the file that it repeats, if any; for ever (duplicate.h)
+ *                                     and the id of the file that it repeats, if any; for ever (duplicate.h)
  *   0x50   fingerprint(16) 0xff file(8)  empty: this built file has that batch; for ever
  *   0x51   -                          empty: there are rows 0x1a with a whole print, which hold the number(8) of a NOC (noc.h)
- *   0x52   seq(8)                     the balanced NACHA batch that starts with this payment; for ever (unit.h)
+ *   0x52   seq(8)                     the unit whose first accepted payment this is; for ever (unit.h)
+ *   0x53   transfer id                seq(8) of the unit that starts with this entry of a NACHA file; for ever
  *   0x58   file(8)                    empty: its row has the cause of an open item
  *   0x59   file(8)                    empty: it is at the bank, and has effective entry dates to announce
  *   0x5a   kind(1) number(7)          an open item that no other row shows (open/reports.h)
@@ -127,6 +128,7 @@ enum state_table {
     TABLE_BATCHES = 0x50,
     TABLE_HAS_NOCS,
     TABLE_UNITS,
+    TABLE_UNIT_IDS,
     TABLE_FILE_ITEMS = 0x58,
     TABLE_SETTLING,
     TABLE_REPORTS,
@@ -173,7 +175,7 @@ static inline struct state_key key_number(enum state_table table, uint64_t numbe
     be64_put(k.b + 1, number);
     return k;
 }
-/* FOLDS, FILE_NAMES, PROMISE, WAITING or HOOKS. CHECKs that the text fits and is not empty. */
+/* FOLDS, FILE_NAMES, UNIT_IDS, PROMISE, WAITING or HOOKS. CHECKs that the text fits and is not empty. */
 struct state_key key_text(enum state_table table, struct span text);
 struct state_key key_window(const struct window_id *id);
 /* attempt 0: the prefix of all of a file. */

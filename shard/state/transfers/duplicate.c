@@ -14,7 +14,7 @@
 #include "shard/state/transfers/facts.h"
 
 #define DAY_MS 86400000
-#define FIXED_SIZE 24
+#define FIXED_SIZE 16
 #define PREFIX_SIZE (1 + BATCH_PRINT_SIZE)
 #define BUILT 0xff /* Stands before the number of a built file in a key. No id begins with it. */
 
@@ -141,7 +141,6 @@ static enum sg_err load(struct apply *a, const struct settings *s, struct duplic
     }
     d->first = be64_get(value.p);
     d->last = be64_get(value.p + 8);
-    d->unit = be64_get(value.p + 16);
     d->of = arena_dup(a->arena, span_of(value.p + FIXED_SIZE, value.n - FIXED_SIZE));
     return SG_OK;
 }
@@ -209,7 +208,6 @@ enum sg_err duplicates_end(struct apply *a, struct duplicates *d)
     d->has_changed = false;
     be64_put(value, d->first);
     be64_put(value + 8, d->last);
-    be64_put(value + 16, d->unit);
     if (d->of.n > 0) {
         memcpy(value + FIXED_SIZE, d->of.p, d->of.n);
     }

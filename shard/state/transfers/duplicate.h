@@ -14,7 +14,6 @@ struct duplicates {
     struct state_key key; /* Size 0: none. */
     uint64_t first, last; /* Places in its file of its accepted payments; 0: there is none yet. */
     struct span of;       /* The id of the file that it repeats, or empty. */
-    uint64_t unit;        /* Its unit (unit.h), which the caller sets before duplicates_add(); 0: none. */
     bool has_changed;
     uint64_t place; /* Of the payment at hand in its file; 0: it has no fingerprint. */
 };

@@ -60,9 +60,9 @@ static const char *kind_fault(const struct transfer *t, const struct transfer *o
     if (original->amount.n == 0 && !is_correction(t)) {
         return "the original payment moved no money, so there is nothing to reverse or retry";
     }
-    if (sec_is_passed(original->sec)) {
+    if (sec_is_passed(original->sec) && !t->from_file) {
         return "Shardgate passes entries of the original's SEC code through unchanged, and cannot reverse "
-               "them. Give the bank the reversal in a separate file";
+               "them. Submit the reversal in a NACHA file";
     }
     if (is_correction(t)) {
         return NULL;
@@ -108,9 +108,10 @@ static const char *content_fault(const struct transfer *t, const struct transfer
 
 /* --- By the leader ----------------------------------------------------------------------- */
 
+/* An entry of a NACHA file leaves nothing out. */
 static void take_rest(struct transfer *t, const struct transfer *from)
 {
-    for (size_t i = 0; i < transfer_fields_count; i++) {
+    for (size_t i = 0; !t->from_file && i < transfer_fields_count; i++) {
         const struct transfer_field_info *f = &transfer_fields[i];
         if ((f->flags & FIELD_INHERITED) != 0 && !transfer_field_is_set(f, t)) {
             memcpy(transfer_field_at(f, t), transfer_field_in(f, from), f->size);

@@ -31,6 +31,7 @@ struct state_submission {
     struct unit unit;            /* Of the transfer at hand; seq 0: none. */
     struct span duplicate_of;    /* Of the transfer at hand. */
     struct span original_stream; /* Of the payment that the transfer at hand answers or retries. */
+    struct day original_day;     /* That payment's effective date, if the transfer at hand reverses it. */
     bool repairs_restored;       /* That payment was sent before a restore. */
     struct span first_stale;     /* The id of the first that was accepted with a stale date, */
     uint64_t stale_count;        /* and how many were. */
@@ -366,24 +367,14 @@ static enum sg_err check_duplicate(struct apply *a, struct state_submission *s, 
     return SG_OK;
 }
 
-/* Start a unit with the transfer at hand, or find that of its batch, whose stream it then takes. */
-static enum sg_err find_unit(struct apply *a, struct state_submission *s)
+/* A transfer of a unit takes the stream of that. */
+static enum sg_err find_unit(struct apply *a, struct state_submission *s, const struct transfer *t)
 {
-    const struct command *c = a->command;
-    bool has_sizes = c->submit.units.n == 4 * c->submit.transfers_count;
-    uint32_t size = has_sizes ? be32_get(c->submit.units.p + 4 * s->place) : 0;
+    enum sg_err err = unit_find(a, t, s->stream, &s->unit);
 
-    s->unit = (struct unit){.seq = 0};
-    if (s->duplicates.place == 0 || (size == 0 && s->duplicates.unit == 0)) {
-        return SG_OK;
+    if (err == SG_OK && s->unit.seq != 0) {
+        s->stream = arena_dup(a->arena, span_str(s->unit.stream));
     }
-    if (size != 0) {
-        s->unit = (struct unit){.seq = a->counters.next_seq, .size = size};
-        (void)span_cstr(s->stream, s->unit.stream, sizeof s->unit.stream);
-        return SG_OK;
-    }
-    enum sg_err err = unit_get(a->rows, s->duplicates.unit, &s->unit);
-    s->stream = span_str(arena_printf(a->arena, "%s", s->unit.stream));
     return err;
 }
 
@@ -391,12 +382,9 @@ static enum sg_err find_unit(struct apply *a, struct state_submission *s)
 static enum sg_err add_to_batch(struct apply *a, struct state_submission *s, const struct transfer *t,
                                 bool is_held)
 {
-    enum sg_err err = SG_OK;
+    enum sg_err err =
+        s->unit.seq == 0 ? SG_OK : unit_add(a, &s->settings, &s->unit, t, s->original_day, is_held);
 
-    if (s->unit.seq != 0) {
-        s->duplicates.unit = s->unit.seq;
-        err = unit_add(a, &s->settings, &s->unit, t, is_held);
-    }
     return err == SG_OK ? duplicates_add(a, &s->duplicates, t) : err;
 }
 
@@ -418,7 +406,7 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     s->stream = stream != NULL ? stream->name : SPAN_NONE;
     enum sg_err err = check_duplicate(a, s, t, &refused, &held);
     result->duplicate_of = s->duplicate_of;
-    err = err == SG_OK ? find_unit(a, s) : err;
+    err = err == SG_OK ? find_unit(a, s, t) : err;
     err = err == SG_OK ? receivers_judge(a, &s->receivers, t, s->place, &refused, &held) : err;
     /* An account that a return has blocked is the first reason that receivers_judge() gives. */
     bool is_blocked =
@@ -484,6 +472,7 @@ static enum sg_err accept_reversal(struct apply *a, struct state_submission *s, 
         return SG_OK;
     }
     uint64_t seq = a->counters.next_seq;
+    s->original_day = err == SG_OK && t->reverses.n > 0 ? original.effective : DAY_NONE;
     if (err == SG_OK && t->after_prenote.n == 0 && (t->corrects.n == 0 || original.returned != 0)) {
         s->repairs_restored = file_predates_restore(&a->counters, original.file);
     }
@@ -567,6 +556,7 @@ static enum sg_err submit_all(struct apply *a, struct state_submission *s)
     for (size_t i = 0; i < count; i++) {
         s->place = i;
         s->original_stream = SPAN_NONE;
+        s->original_day = DAY_NONE;
         s->repairs_restored = false;
         enum sg_err err = submit_one(a, s, &c->submit.transfers[i], known_of(a, s, i), &results[i]);
         if (err != SG_OK) {

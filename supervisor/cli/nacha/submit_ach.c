@@ -26,7 +26,7 @@ struct ach_file {
     struct aba shard;
     struct settings settings;
     struct ach_intake intake;
-    bool is_duplicate; /* A dry run found that, and nothing else. */
+    bool is_duplicate; /* A dry run found that or a barred reversal, and nothing else. */
     json_t *findings;
     enum cli_exit status; /* Of all before it was sent; why it could not be, unless there are findings. */
     struct span why;
@@ -240,7 +240,7 @@ static void say_findings(const struct ach_file *f)
         table_clean(span_str(name_of(f->path)), &out);
         bytes_printf(&out, "%s",
                      f->is_duplicate
-                         ? ": duplicate of an earlier file:\n"
+                         ? ": these entries would be held or rejected:\n"
                          : ": the whole file was rejected, and this attempt submitted nothing:\n");
         table_render(list->columns, list->columns_count, f->findings, true, table_width(), &out);
         if (!f->is_duplicate && ach_intake_is_file(span_str(f->intake.id))) {

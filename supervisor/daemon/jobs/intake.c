@@ -57,7 +57,8 @@ struct intake {
     size_t accepted_count;
     bool is_id_foreign; /* Its id belongs to another company's file. */
     enum ending ending;
-    struct bytes why; /* Lines. */
+    struct bytes why;   /* Lines. */
+    struct bytes notes; /* Lines about accepted entries that were changed, or are reversals. */
 };
 
 static void finish(struct intake *x);
@@ -272,6 +273,11 @@ static void look_at_results(struct intake *x, const struct reply *r)
                          is_taken ? submit_state_name(one->state) : "rejected", (int)one->reason.n,
                          (const char *)one->reason.p);
         }
+        const struct transfer *t = &x->payments.transfers[x->sent_count + i];
+        if (one->note.n > 0 && (t->rewritten != 0 || transfer_is_file_reversal(t))) {
+            bytes_printf(&x->notes, "line %" PRIu64 ": " SPAN_FMT "\n", x->payments.lines[x->sent_count + i],
+                         SPAN_ARG(one->note));
+        }
     }
 }
 
@@ -408,13 +414,13 @@ static void say_what_is_in(struct intake *x)
     }
 }
 
-static void write_reason(struct intake *x, const char *moved)
+/* Write text next to the moved file. If that fails, x->why says so. */
+static void write_beside(struct intake *x, const char *moved, const char *suffix, struct span text)
 {
-    char path[INTAKE_PATH_SIZE + sizeof INTAKE_REASON];
-    (void)snprintf(path, sizeof path, "%s" INTAKE_REASON, moved);
-    say_what_is_in(x);
+    char path[INTAKE_PATH_SIZE + sizeof INTAKE_REASON + sizeof INTAKE_NOTES];
+    (void)snprintf(path, sizeof path, "%s%s", moved, suffix);
     FILE *f = fopen(path, "we");
-    bool is_written = f != NULL && fwrite(x->why.p, 1, x->why.n, f) == x->why.n;
+    bool is_written = f != NULL && fwrite(text.p, 1, text.n, f) == text.n;
     if (f == NULL || fclose(f) != 0 || !is_written) {
         bytes_printf(&x->why, "%s: %s", path, strerrordesc_np(errno));
     }
@@ -428,8 +434,12 @@ static void end_run(struct work *w)
     char moved[INTAKE_PATH_SIZE];
     struct bytes stuck = BYTES_NONE;
     enum sg_err err = intake_move(c, to, x->name, &x->st, moved, &stuck);
+    if (err == SG_OK && x->notes.n > 0) {
+        write_beside(x, moved, INTAKE_NOTES, span_bytes(&x->notes));
+    }
     if (err == SG_OK && x->ending == ENDING_FAILED) {
-        write_reason(x, moved);
+        say_what_is_in(x);
+        write_beside(x, moved, INTAKE_REASON, span_bytes(&x->why));
     } else if (err == SG_NOTFOUND && x->accepted_count == 0) {
         x->ending = ENDING_NONE; /* Another node has moved it, and tells. */
     } else if (err == SG_IO) {
@@ -446,6 +456,7 @@ static void forget(struct intake *x)
     bytes_release(&x->settings);
     bytes_release(&x->request);
     bytes_release(&x->why);
+    bytes_release(&x->notes);
     arena_release(&x->arena);
     x->arena = ARENA_INIT;
     x->payments = (struct ach_intake){.count = 0};

@@ -13,6 +13,7 @@
 #define INTAKE_NAME_SIZE 256
 #define INTAKE_PATH_SIZE (ADDRESS_SIZE_MAX + INTAKE_NAME_SIZE + 16)
 #define INTAKE_REASON ".reason" /* Behind the name of a refused file: why it was. */
+#define INTAKE_NOTES ".notes"   /* Behind the name of a file whose entries were changed: how. */
 
 /* Can a file leave dir for either of the others? To be asked before its payments are submitted: they would be
  * again and again of one that can't. false: why has the place and the cause appended. */

@@ -145,8 +145,8 @@ static const struct fault faults[] = {
     {"account of letters", {{3, 13, "ab-12            "}}, ""},
     {"no amount", {{3, 30, "0000000000"}}, "3:30 amount, 5:33 totals, 13:44 totals"},
     {"no name", {{3, 55, "                      "}}, "3:55 mandatory-field"},
-    {"payment type of WEB", {{11, 77, "  "}}, "11:77 mandatory-field"},
-    {"payment type of WEB, standing", {{11, 77, "S "}}, ""},
+    {"payment type of WEB, blank", {{11, 77, "  "}}, ""},
+    {"payment type of WEB, standing", {{11, 77, "ST"}}, ""},
     {"trace of another bank", {{3, 80, "99999999"}}, "3:80 trace-number, 4:80 trace-number"},
     {"trace twice", {{4, 80, "122105270000001"}}, "4:80 trace-number"},
     {"addenda told, none there", {{3, 79, "1"}}, "3:79 addenda"},
@@ -220,12 +220,10 @@ static const struct fault balanced_faults[] = {
     {"TEL with a credit that balances nothing",
      {{12, 51, "TEL"}, {14, 30, "0000002598"}, {15, 33, "000000002598"}, {16, 44, "000001504573"}},
      "14:2 transaction-code"},
-    {"checks with their offset, which is none",
-     {{12, 51, "ARC"}},
-     "14:2 transaction-code, 14:40 mandatory-field"},
+    {"checks with their offset, which is none", {{12, 51, "ARC"}}, "14:2 transaction-code"},
     {"checks without a number",
      {{12, 51, "ARC"}, {13, 40, "               "}},
-     "13:40 mandatory-field, 14:2 transaction-code, 14:40 mandatory-field"},
+     "13:40 mandatory-field, 14:2 transaction-code"},
 };
 
 static void look_for(const struct fault *faults_of, size_t count, const char *base)

@@ -199,19 +199,16 @@ static const struct {
     {"a company nobody knows", {{2, 41, "9"}, {5, 45, "9"}}, "2:41 company", NULL},
     {"a company under another name", {{2, 5, "S"}}, "2:5 company", "company"},
     {"a company in lower case", {{2, 5, "n"}}, "", ""},
-    {"a company with data of its own", {{2, 21, "RUN 7"}}, "2:5 company", "company"},
+    {"a company with data of its own", {{2, 21, "RUN 7"}}, "", ""},
     {"another originating bank",
      {{2, 80, "09100001"}, {5, 80, "09100001"}, {3, 80, "09100001"}, {4, 80, "09100001"}},
      "2:80 originating-dfi",
      "originating-dfi"},
     {"a federal agency", {{2, 79, "2"}}, "2:79 batch-header", NULL},
     {"a return", {{11, 2, "26"}}, "11:2 transaction-code", NULL},
-    {"a reversal, told once a batch", {{2, 54, "REVERSAL  "}}, "2:54 payment", NULL},
-    {"an identification that begins with a blank", {{3, 40, " "}}, "3:40 payment", NULL},
-    {"a discretionary letter where the payment type stands",
-     {{11, 78, "T"}},
-     "11:77 payment, 11:77 payment",
-     NULL},
+    {"a reversal", {{2, 54, "REVERSAL  "}}, "", ""},
+    {"an identification that begins with a blank", {{3, 40, " "}}, "", ""},
+    {"a standing authorization", {{11, 78, "T"}}, "", ""},
     {"a day that has passed", {{2, 70, "261120"}}, "2:70 effective-date", "effective-date"},
     {"a holiday", {{2, 70, "261126"}}, "2:70 effective-date", "effective-date"},
     {"no day", {{2, 70, "      "}}, "2:70 characters, 2:70 effective-date", "effective-date"},
@@ -557,6 +554,96 @@ static void which_company_is_never_guessed(void **state)
     drop(&t);
 }
 
+/* Format version 2 has no place for these, and refuses them. */
+static void level_2_refuses_what_it_cannot_send(void **state)
+{
+    static const struct {
+        struct edit edit;
+        const char *told;
+    } refused[] = {{{2, 21, "RUN 7"}, "2:5 company"},
+                   {{2, 54, "REVERSAL  "}, "2:54 payment"},
+                   {{3, 40, " "}, "3:40 payment"},
+                   {{11, 77, "  "}, "11:77 payment"},
+                   {{11, 78, "T"}, "11:77 payment, 11:77 payment"}};
+    struct settings *s = ach_sample_settings();
+    char file[SIZE];
+    struct taken t;
+    (void)state;
+    s->level = 2;
+    for (size_t i = 0; i < sizeof refused / sizeof *refused; i++) {
+        edited(file, &refused[i].edit, 1);
+        assert_int_equal(take_by(&t, span_of(file, SIZE), "", s), SG_INVALID);
+        assert_string_equal(t.told, refused[i].told);
+        drop(&t);
+    }
+}
+
+static void count_error(void *count, const struct ach_finding *f)
+{
+    *(size_t *)count += f->is_harmless ? 0 : 1;
+}
+
+/* Which bank, companies and classes a shard takes is in its settings, which ach_check() does not have. */
+static bool is_by_settings(const char *told)
+{
+    return strstr(told, "destination") != NULL || strstr(told, "company") != NULL ||
+           strstr(told, "originating-dfi") != NULL || strstr(told, "foreign-batch") != NULL ||
+           strstr(told, ":79 batch-header") != NULL;
+}
+
+/* Return true if both accept the file. */
+static bool must_agree(const char file[SIZE], const char *what)
+{
+    struct ach_check check;
+    struct taken t;
+    size_t errors = 0;
+
+    ach_check_begin(&check, DAY_NONE, count_error, &errors);
+    ach_check_feed(&check, span_of(file, SIZE));
+    ach_check_end(&check);
+    bool is_taken = take(&t, span_of(file, SIZE), "") == SG_OK;
+    if (is_taken != (errors == 0) && (is_taken || !is_by_settings(t.told))) {
+        fail_msg("%s: the check finds %zu errors, and submit says \"%s\"", what, errors, t.told);
+    }
+    drop(&t);
+    return is_taken;
+}
+
+/* Every character of the last batch of each of these files is replaced with each of a few others. */
+static void check_and_submit_agree(void **state)
+{
+    static const struct edit files[][4] = {
+        {{0}},
+        {{10, 51, "TEL"}},
+        {{10, 51, "ARC"}},
+        {{10, 51, "POP"}, {11, 40, "1234     LA  CA"}},
+        {{10, 51, "RCKRedepcheck"}},
+        {{10, 51, "CTX"}, {11, 55, "0000PAT DOE           "}},
+        {{10, 54, "Reversal  "}},
+        {{10, 54, "AcctVerify"}},
+        {{2, 54, "AcctVerify"}},
+        {{10, 54, "RETRY PYMT"}},
+        {{8, 4, "X                     "}},
+    };
+    char file[SIZE];
+    char what[80];
+    size_t taken_count = 0;
+    (void)state;
+    for (size_t k = 0; k < sizeof files / sizeof *files; k++) {
+        size_t from = k == 0 ? 0 : files[k][0].line - 1;
+        for (size_t at = from * LINE_SIZE; at < (k == 0 ? 13 : from + 2) * LINE_SIZE; at++) {
+            for (const char *c = " 02a"; *c != '\0' && at % LINE_SIZE < ACH_RECORD_SIZE; c++) {
+                edited(file, files[k], 4);
+                file[at] = *c;
+                (void)snprintf(what, sizeof what, "file %zu with '%c' at %zu:%zu", k, *c, at / LINE_SIZE + 1,
+                               at % LINE_SIZE + 1);
+                taken_count += must_agree(file, what) ? 1 : 0;
+            }
+        }
+    }
+    assert_true(taken_count > 3000);
+}
+
 static void leniencies_have_names(void **state)
 {
     ach_rule_set forgiven;
@@ -587,6 +674,8 @@ int main(void)
         cmocka_unit_test(line_ends_make_no_other_file),
         cmocka_unit_test(which_company_is_never_guessed),
         cmocka_unit_test(ids_are_harmless_in_a_shell),
+        cmocka_unit_test(level_2_refuses_what_it_cannot_send),
+        cmocka_unit_test(check_and_submit_agree),
         cmocka_unit_test(leniencies_have_names),
     };
     return cmocka_run_group_tests(tests, load, NULL);
