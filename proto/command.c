@@ -293,6 +293,7 @@ static const struct wire_field file_fields[] = {
     {12, WIRE_U64, AT(file.settings_version), 0, UINT64_MAX},
     {18, WIRE_SPAN, AT(file.stream), 0, STREAM_NAME_SIZE_MAX},
     {19, WIRE_BOOL, AT(file.undo), 0, 1},
+    {31, WIRE_BOOL, AT(file.again), 0, 1},
 };
 
 static const struct wire_field propose_fields[] = {

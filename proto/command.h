@@ -433,6 +433,7 @@ struct command {
             struct span data;          /* ENCRYPTED: up to ENCRYPTED_PIECE_BYTES. */
             uint64_t settings_version; /* ENCRYPTED, first piece: it was made for their keys. */
             bool undo;                 /* TAKE: give it back. */
+            bool again;                /* PUSHING: an automatic resend. From LEVEL_DROP_BOXES on. */
             struct span stream;        /* PROMISE: whose endpoint it is; empty: the shard's own. */
         } file;
         struct {

@@ -184,6 +184,9 @@
 /* Inbound files are read in any encoding and form, and our files can have a transmission header and trailer. */
 #define LEVEL_FORM 3u
 
+/* An endpoint may be write-only or have one folder, and the log counts automatic resends. */
+#define LEVEL_DROP_BOXES 3u
+
 /* A return counts for the rates only if its debit did. */
 #define LEVEL_RATES_SENT 3u
 

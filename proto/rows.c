@@ -316,6 +316,7 @@ static const struct wire_field attempt_fields[] = {
     {8, WIRE_U64, ATTEMPT_AT(settings_version), 0, UINT64_MAX},
     {9, WIRE_ENUM, ATTEMPT_AT(promise), BANK_CLASS_UNKNOWN, BANK_CLASSES - 1},
     {10, WIRE_BOOL, ATTEMPT_AT(pushed), 0, 1},
+    {11, WIRE_U32, ATTEMPT_AT(resends_count), 0, UINT32_MAX},
 };
 
 #define ENCRYPTED_AT(member) offsetof(struct encrypted_row, member)
@@ -390,7 +391,7 @@ static const uint8_t counters_last[] = {0, 18, 93, 103};
 static const uint8_t ledger_last[] = {0, 1, 15, 21};
 static const uint8_t event_last[] = {0, 7, 8, 8};
 static const uint8_t draft_last[] = {0, 1, 15, 17};
-static const uint8_t attempt_last[] = {0, 7, 10, 10};
+static const uint8_t attempt_last[] = {0, 7, 10, 11};
 static const uint8_t promise_last[] = {0, 1, 10, 10};
 static const uint8_t proposal_last[] = {0, 1, 10, 10};
 static const uint8_t hold_last[] = {0, 1, 17, 17};

@@ -246,7 +246,8 @@ struct attempt_row {
     uint64_t settings_version;
     /* What the endpoint promised when it was claimed, which holds for its life; UNKNOWN: FULL. */
     enum bank_class promise;
-    bool pushed; /* Its one push was allowed: from here on it is only looked for. */
+    bool pushed;            /* Its one push was allowed: from here on it is only looked for. */
+    uint32_t resends_count; /* Further pushes that on_doubt: resend was allowed. */
 };
 
 /* A file as it goes to a bank that wants it encrypted: made once by one leader, because each

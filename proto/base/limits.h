@@ -568,6 +568,8 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define FILE_ROOM_LOOK_MS 200               /* So often is looked whether there is room again. */
 #define BANK_SLOW_MS 60000        /* Without an answer: people are told (plus what a rate limit takes). */
 #define CONFIRM_SLOW_MS 10000     /* No majority with equal rows: people are told. */
+#define UPLOAD_RESENDS_MAX 3      /* Automatic resends of one upload attempt, with on_doubt: resend. */
+#define BANK_PROBE_BYTES 512      /* The probe's test file. Smaller than any ACH file. */
 #define BANK_PROBE_FRESH_MS 10000 /* A probe that passed answers for others this long. */
 #define BANK_READ_MAX_BYTES (64u << 10) /* Of a small file of the bank's. */
 #define BANK_PART_MAX_BYTES (4u << 20)  /* Of a larger one, read at once. */

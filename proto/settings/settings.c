@@ -51,8 +51,19 @@ bool endpoint_suffix_is_good(struct span suffix)
     return is_good;
 }
 
+bool endpoint_has_one_folder(const struct endpoint_settings *e)
+{
+    bool is_server = e->sftp.host.n > 0 || e->ftp.host.n > 0;
+    return is_server && e->temp_suffix.n > 0 && span_eq(e->staging_dir, e->drop_dir);
+}
+
 bool endpoint_is_same_place(const struct endpoint_settings *a, const struct endpoint_settings *b)
 {
+    /* In one folder, the suffix takes the place of the staging directory. */
+    if ((endpoint_has_one_folder(a) || endpoint_has_one_folder(b)) &&
+        !span_eq(a->temp_suffix, b->temp_suffix)) {
+        return false;
+    }
     return a->kind == b->kind && span_eq(a->drop_dir, b->drop_dir) &&
            span_eq(a->staging_dir, b->staging_dir) && span_eq(a->sftp.host, b->sftp.host) &&
            a->sftp.port == b->sftp.port && span_eq(a->sftp.user, b->sftp.user) &&

@@ -314,6 +314,9 @@ struct digest gpg_settings_digest(const struct gpg_settings *s);
 /* Does it have a setting of LEVEL_CLASSES? */
 bool endpoint_has_classes(const struct endpoint_settings *e);
 
+/* Return true if the endpoint stages files in drop_dir itself, under names that end in temp_suffix. */
+bool endpoint_has_one_folder(const struct endpoint_settings *e);
+
 /* Do both lead to the same two directories, however they get there? Looks at one place
  * may be put together as evidence, looks at two never. */
 bool endpoint_is_same_place(const struct endpoint_settings *a, const struct endpoint_settings *b);

@@ -225,7 +225,7 @@ struct digest gpg_settings_digest(const struct gpg_settings *s)
 
 /* --- Endpoint ------------------------------------------------------------ */
 
-static const uint8_t endpoint_last[] = {0, 9, 30, 30};
+static const uint8_t endpoint_last[] = {0, 9, 30, 31};
 CHECK_STATIC(sizeof(endpoint_last) == LEVEL_MAX + 1, "a number for each level");
 
 static bool totals_are_valid(const struct endpoint_settings *s)
@@ -250,7 +250,7 @@ static bool endpoint_is_valid(const void *in)
     const struct endpoint_settings *s = in;
     return fields_are_text(&endpoint_settings_message, s) &&
            (s->kind == ENDPOINT_SFTP) == (s->sftp.host.n > 0) && totals_are_valid(s) && ack_is_valid(s) &&
-           s->dir_fsync != FLUSH_REQUIRE &&
+           s->dir_fsync != FLUSH_REQUIRE && (!s->write_only || s->rename == RENAME_NONE) &&
            (s->temp_suffix.n == 0 || endpoint_suffix_is_good(s->temp_suffix)) &&
            (s->confirm_with != CONFIRM_WITH_NONE) ==
                (s->confirm_by_minute != 0 || s->confirm_within_ms != 0) &&

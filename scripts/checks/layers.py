@@ -94,7 +94,8 @@ THIRD_PARTY = [
     ("raft.h", ["shard/engine/*.[ch]", "tests/unit/shard/engine/*.c"], None),
     ("uv.h", ["supervisor/net/*.[ch]"], 2),
     ("nng/*", ["supervisor/*.[ch]", "tests/bench/doors.c"], 4),  # Between nodes, and its errors.
-    ("gnutls/*", ["supervisor/net/tls*.c", "tests/unit/supervisor/net/test_sup_tls_rude.c", "tests/bench/line.h"], 2),
+    ("gnutls/*", ["supervisor/net/tls*.c", "supervisor/banks/sftp/ssh_pkcs8.c",
+                  "tests/unit/supervisor/net/test_sup_tls_rude.c", "tests/bench/line.h"], 3),
     ("microhttpd.h", ["supervisor/http/port.c"], 1),
     ("libssh/*", ["supervisor/banks/sftp/ssh_*.c"], 2),
     ("curl/*", ["supervisor/banks/ftp/ftp_line_impl.h", "supervisor/banks/common/curl_library.c",

@@ -13,6 +13,10 @@ static void look_final_enter(struct upload *u)
         upload_send(u, upload_request(u, BANK_REMOVE, ".part"), NULL);
         return;
     }
+    if (upload_is_write_only(u)) {
+        upload_move(u, UPLOAD_PUSHING);
+        return;
+    }
     upload_stat(u, NULL);
 }
 

@@ -123,11 +123,6 @@ bool upload_choose_push(struct upload *u)
 
 /* --- After it: only looks ----------------------------------------------------------------- */
 
-static void look_pushed_enter(struct upload *u)
-{
-    upload_stat(u, NULL);
-}
-
 /* The first look may have come in the middle of it. */
 static void settle(struct upload *u)
 {
@@ -147,10 +142,30 @@ static void settle(struct upload *u)
 /* The bank has said that it rejects duplicates. */
 static void push_once_more(struct upload *u)
 {
+    u->resends_count++;
     u->may_push = true;
     u->push_until_ms = 0; /* A late one does no harm either. */
     upload_retry(u, u->promise == BANK_CLASS_DIRECT ? UPLOAD_REBUILD : UPLOAD_RENAME,
                  "it is not known whether the bank has the file, so it is sent again (on_doubt: resend)");
+}
+
+/* The log counts resends, so that a new leader does not start again from zero. */
+static void resend(struct upload *u)
+{
+    if (u->uploads->env->level < LEVEL_DROP_BOXES || FAULT_BUG("push-again")) {
+        push_once_more(u);
+        return;
+    }
+    struct command c = {.kind = COMMAND_PUSHING};
+    c.file.attempt = u->attempt;
+    c.file.again = true;
+    upload_commit(u, &c);
+}
+
+static void resend_applied(struct upload *u, const struct command_result *result)
+{
+    (void)result;
+    push_once_more(u);
 }
 
 static void ask_a_person(struct upload *u, const struct bank_request *r)
@@ -159,6 +174,10 @@ static void ask_a_person(struct upload *u, const struct bank_request *r)
         (void)snprintf(u->reason, sizeof u->reason,
                        "the file at the bank has %" PRIu64 " of its %" PRIu64 " bytes%.150s", r->size_bytes,
                        u->size_bytes, u->refusal);
+    } else if (u->resends_count > 0) {
+        (void)snprintf(u->reason, sizeof u->reason,
+                       "the file was sent %u times, and it is not known whether the bank received it%.150s",
+                       u->resends_count + 1, u->refusal);
     } else {
         (void)snprintf(u->reason, sizeof u->reason,
                        "the file was sent once, and it is not known whether the bank received it%.150s",
@@ -179,10 +198,20 @@ static void look_pushed_answered(struct upload *u, const struct bank_request *r)
         upload_move(u, u->promise == BANK_CLASS_DIRECT ? UPLOAD_UPLOADED : UPLOAD_FINISH);
     } else if (!u->is_settled) {
         settle(u);
-    } else if (is_again && r->answer == BANK_ABSENT) {
-        push_once_more(u);
+    } else if (is_again && r->answer == BANK_ABSENT && u->resends_count < UPLOAD_RESENDS_MAX) {
+        resend(u);
     } else {
         ask_a_person(u, r);
+    }
+}
+
+/* A missing file proves nothing, because the bank may have taken it. A write-only drop box proves just as little. */
+static void look_pushed_enter(struct upload *u)
+{
+    if (upload_is_write_only(u)) {
+        look_pushed_answered(u, &(const struct bank_request){.answer = BANK_ABSENT});
+    } else {
+        upload_stat(u, NULL);
     }
 }
 
@@ -204,6 +233,6 @@ static void finish_answered(struct upload *u, const struct bank_request *r)
 
 const struct upload_step_ops upload_pushing_ops = {.enter = pushing_enter, .applied = pushing_applied};
 const struct upload_step_ops upload_write_ops = {.enter = write_enter, .answered = write_answered};
-const struct upload_step_ops upload_look_pushed_ops = {.enter = look_pushed_enter,
-                                                       .answered = look_pushed_answered};
+const struct upload_step_ops upload_look_pushed_ops = {
+    .enter = look_pushed_enter, .answered = look_pushed_answered, .applied = resend_applied};
 const struct upload_step_ops upload_finish_ops = {.enter = finish_enter, .answered = finish_answered};

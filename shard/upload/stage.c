@@ -71,6 +71,9 @@ static enum sg_err read_token(struct upload *u, struct rows *rows, const struct 
             *version = attempts[i].settings_version;
             u->promise = attempts[i].promise;
             u->is_pushed = attempts[i].pushed;
+            if (attempts[i].resends_count > u->resends_count) {
+                u->resends_count = attempts[i].resends_count;
+            }
         }
     }
     return err;
@@ -180,7 +183,8 @@ static uint64_t pending_bytes(const struct uploads *us)
 static void tell_of_probe(struct upload *u, const struct bank_request *r)
 {
     struct duty_env *e = u->uploads->env;
-    if (u->alerted) {
+    if (u->is_reported_down) {
+        u->is_reported_down = false;
         duty_alert(e, 0, "the endpoint passed its probe, and is usable again");
     }
     uint64_t wanted = pending_bytes(u->uploads);
@@ -198,6 +202,7 @@ static void tell_of_probe(struct upload *u, const struct bank_request *r)
 static void probe_judge(struct upload *u, const char *why, bool is_usable)
 {
     if (!is_usable) {
+        u->is_reported_down = true;
         upload_retry(u, UPLOAD_PROBE, why);
         return;
     }
@@ -236,6 +241,7 @@ static void probe_answered(struct upload *u, const struct bank_request *r)
         probe_log(u, r);
         return;
     }
+    u->alerted = u->is_reported_down; /* An alert about something else must not hide this failure. */
     probe_judge(u, r->text[0] != '\0' ? r->text : bank_answer_name(r->answer),
                 r->answer == BANK_OK && is_known);
 }
@@ -247,7 +253,7 @@ static void probe_applied(struct upload *u, const struct command_result *result)
     (void)result;
     (void)snprintf(why, sizeof why, "%s", u->last_error);
     w->logged = w->found;
-    u->alerted = true; /* By the entry itself. */
+    u->alerted = w->found == BANK_CLASS_NONE; /* By the entry itself. */
     probe_judge(u, why, w->found != BANK_CLASS_NONE);
 }
 
@@ -303,6 +309,7 @@ static void claim_applied(struct upload *u, const struct command_result *result)
 {
     uint64_t version;
     u->attempt = result->index;
+    u->resends_count = 0;
     u->is_dead_there = false; /* What was seen of an earlier attempt's names says nothing of these. */
     u->were_both_there = false;
     FAULT_POINT("upload.claimed");

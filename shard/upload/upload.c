@@ -146,6 +146,7 @@ static void tell_slow(struct upload *u)
         return;
     }
     u->slow_ms = UINT64_MAX;
+    u->is_reported_down = u->file == 0;
     upload_leave_node(u);
     (void)snprintf(u->last_error, sizeof u->last_error,
                    "the bank's directory or server does not answer (step %s)", upload_step_name(u->step));

@@ -107,8 +107,9 @@ struct upload {
     uint64_t slow_ms;           /* Monotonic: people are told then that it was not answered. */
     uint32_t tries;             /* Failures in a row. */
     bool alerted;
-    uint64_t decided;  /* What the next step rests on was applied by then (I-17). */
-    uint64_t waits_ms; /* Monotonic: since when a majority has not confirmed that; 0: it has. */
+    bool is_reported_down; /* Of a probe: an alert has said that the endpoint failed it. */
+    uint64_t decided;      /* What the next step rests on was applied by then (I-17). */
+    uint64_t waits_ms;     /* Monotonic: since when a majority has not confirmed that; 0: it has. */
     /* Whose endpoint its requests go to; NULL at start. Those that the attempt was
      * claimed under, whatever was changed since, or newer ones that lead to the same place:
      * its names are there. */
@@ -145,6 +146,7 @@ struct upload {
     /* Classes hold and direct (push.c): */
     bool may_push;               /* PUSHING was applied for this leader, which has not sent the push yet. */
     uint64_t push_until_ms;      /* Monotonic: its right ends; 0: never. */
+    uint32_t resends_count;      /* Automatic resends of this attempt. */
     bool is_settled;             /* In doubt since more than settle. */
     bool is_strangers;           /* The push found F there, and sent nothing. */
     bool is_dead_there;          /* D stands beside T: taking it back stopped half way. */

@@ -8,6 +8,11 @@ void upload_unclear(struct upload *u, enum upload_step next, const struct bank_r
     upload_retry(u, next, r->text[0] != '\0' ? r->text : bank_answer_name(r->answer));
 }
 
+bool upload_is_write_only(const struct upload *u)
+{
+    return u->promise == BANK_CLASS_DIRECT && u->settings->s.endpoint.write_only;
+}
+
 void upload_stat(struct upload *u, const char *suffix)
 {
     upload_send(u, upload_request(u, BANK_STAT, suffix), NULL);

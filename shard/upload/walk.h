@@ -86,6 +86,8 @@ int64_t upload_verify_window_ms(const struct upload *u);
 
 /* An answer that does not answer the question: ask again later, at next. */
 void upload_unclear(struct upload *u, enum upload_step next, const struct bank_request *r);
+/* Return true if the attempt writes to a drop box that must not be asked about its files. */
+bool upload_is_write_only(const struct upload *u);
 void upload_stat(struct upload *u, const char *suffix);
 /* CREATE with these bytes, taken over, to be confirmed by their hash: a file's is known, and to
  * make it anew would keep the loop for milliseconds. */

@@ -325,6 +325,12 @@ enum sg_err check_endpoint(struct judge *j, const struct endpoint_settings *e)
                             "finish the upgrade first (see 'shardgate upgrade status')",
                             name, LEVEL_CLASSES, j->level);
     }
+    if (j->level < LEVEL_DROP_BOXES && e->write_only) {
+        return judge_refuse(j,
+                            "endpoint %s: write_only needs format version %u, but the cluster is at version "
+                            "%u. Remove it, or finish the upgrade first (see 'shardgate upgrade status')",
+                            name, LEVEL_DROP_BOXES, j->level);
+    }
     if (e->gpg.encrypt_to_count > 0) {
         enum sg_err err = check_gpg(j, &e->gpg, name);
         if (err != SG_OK) {

@@ -111,7 +111,12 @@ static int by_dir(const void *a, const void *b)
     return order != 0 ? order : (int)x->is_drop - (int)y->is_drop;
 }
 
-/* A bank takes whatever it finds in its drop directory. */
+static bool has_one_folder(const struct judge *j, const struct dir_row *row)
+{
+    return j->level >= LEVEL_DROP_BOXES && endpoint_has_one_folder(row->endpoint);
+}
+
+/* A bank takes whatever it finds in its drop directory, except for names with an agreed suffix. */
 static enum sg_err check_dirs(struct judge *j)
 {
     size_t count = 2 * j->c->endpoints_count;
@@ -128,13 +133,32 @@ static enum sg_err check_dirs(struct judge *j)
     for (size_t i = 1; i < count; i++) {
         const struct endpoint_settings *staging = rows[i - 1].endpoint;
         const struct endpoint_settings *drop = rows[i].endpoint;
-        if (!rows[i - 1].is_drop && rows[i].is_drop && span_eq(rows[i - 1].dir, rows[i].dir)) {
+        if (!span_eq(rows[i - 1].dir, rows[i].dir)) {
+            continue;
+        }
+        if (has_one_folder(j, &rows[i - 1]) || has_one_folder(j, &rows[i])) {
+            if (has_one_folder(j, &rows[i - 1]) && has_one_folder(j, &rows[i]) &&
+                span_eq(staging->temp_suffix, drop->temp_suffix)) {
+                continue;
+            }
             return judge_refuse(j,
-                                "endpoint %.*s: staging_dir must not be the drop_dir%s%.*s, or the bank "
-                                "could pick up partly written files",
-                                (int)staging->name.n, (const char *)staging->name.p,
-                                staging == drop ? "" : " of endpoint ",
-                                staging == drop ? 0 : (int)drop->name.n, (const char *)drop->name.p);
+                                "endpoints " SPAN_FMT " and " SPAN_FMT
+                                " share a folder that is both staging_dir "
+                                "and drop_dir. Give both the same staging_dir, drop_dir and temp_suffix",
+                                SPAN_ARG(staging->name), SPAN_ARG(drop->name));
+        }
+        if (!rows[i - 1].is_drop && rows[i].is_drop) {
+            bool can_share = j->level >= LEVEL_DROP_BOXES && staging == drop &&
+                             drop->kind != ENDPOINT_DIRECTORY && drop->kind != ENDPOINT_PROGRAM;
+            return judge_refuse(
+                j,
+                "endpoint %.*s: staging_dir must not be the drop_dir%s%.*s, or the bank "
+                "could pick up partly written files%s",
+                (int)staging->name.n, (const char *)staging->name.p, staging == drop ? "" : " of endpoint ",
+                staging == drop ? 0 : (int)drop->name.n, (const char *)drop->name.p,
+                can_share ? ". If the bank ignores a suffix such as .part, set temp_suffix and "
+                            "write both directories alike"
+                          : "");
         }
     }
     return SG_OK;

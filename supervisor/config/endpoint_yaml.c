@@ -285,6 +285,15 @@ static bool check_suffix(const struct key_input *in)
                      ".tmp. The suffixes .wit, .dead and .probe are reserved");
 }
 
+static bool check_write_only(const struct key_input *in)
+{
+    const struct endpoint_settings *e = in->object;
+    return !e->write_only || e->rename == RENAME_NONE ||
+           yaml_fail(
+               in->r, in->node->line,
+               "write_only: a rename cannot be verified without checking for files. Also set rename: none");
+}
+
 /* As gpg prints it, in groups of four and in small letters, too. */
 static bool read_fingerprint(struct yaml_reader *r, const struct yaml_node *n, struct span *text)
 {

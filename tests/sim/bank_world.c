@@ -47,6 +47,11 @@ enum bank_class bank_promise(const struct sim *s, unsigned bank)
     return s->banks[bank].promise;
 }
 
+bool bank_is_drop_box(const struct sim *s, unsigned bank)
+{
+    return s->plan.drop_boxes && (s->plan.banks_direct & ~s->plan.banks_hold & (1u << bank)) != 0;
+}
+
 bool bank_is_lesser(const struct sim *s, unsigned bank)
 {
     return s->banks[bank].promise != BANK_CLASS_FULL || s->banks[bank].has_changed;

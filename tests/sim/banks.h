@@ -73,6 +73,8 @@ bool bank_has_shard(const struct sim *s, unsigned bank, unsigned shard);
 enum bank_class bank_promise(const struct sim *s, unsigned bank);
 /* It promises less than all now, or has done so. */
 bool bank_is_lesser(const struct sim *s, unsigned bank);
+/* Return true if no leader can see the files in its drop directory. */
+bool bank_is_drop_box(const struct sim *s, unsigned bank);
 /* One of them renames atomically from now on, or no more. */
 void bank_change_class(struct sim *s);
 /* A whole file of this name is in a drop directory. */

@@ -168,10 +168,14 @@ static void config_text(struct sim *s, unsigned shards, unsigned generation, str
     access_text(s, out);
     bytes_printf(out, "endpoints:\n");
     for (unsigned i = 0; i < s->plan.banks; i++) {
+        bool is_box = levels_are_raised(s) && bank_is_drop_box(s, i);
         bytes_printf(out,
-                     "  bank-%u: {kind: directory, drop_dir: /bank/%u/in, staging_dir: /bank/%u/staging, "
+                     "  bank-%u: {kind: %s, drop_dir: /bank/%u/in, staging_dir: /bank/%u/staging, "
                      "verify_window: 20s",
-                     i, i, i);
+                     i,
+                     is_box ? "ftp, host: localhost, user: u, password: p, rename: none, write_only: true"
+                            : "directory",
+                     i, i);
         if (s->plan.banks_hold != 0 || s->plan.banks_direct != 0 || s->plan.class_every_ms != 0) {
             bytes_printf(out, ", settle: %us", SIM_SETTLE_MS / 1000);
         }

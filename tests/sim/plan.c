@@ -142,6 +142,7 @@ static const struct key keys[] = {
     KEY(confirm_every_ms, KEY_U64),
     KEY(banks_hold, KEY_UNSIGNED),
     KEY(banks_direct, KEY_UNSIGNED),
+    KEY(drop_boxes, KEY_BOOL),
     KEY(governed, KEY_BOOL),
     KEY(keys, KEY_BOOL),
     KEY(keyless, KEY_UNSIGNED),

@@ -111,6 +111,7 @@ struct sim_plan {
     uint64_t confirm_every_ms;         /* People note what banks said of a file; 0: banks say nothing. */
     uint64_t rot_rows_every_ms;        /* On one machine; its replicas must find it and get others' rows. */
     unsigned banks_hold, banks_direct; /* Bit by bit: banks of these classes; of both: hold. */
+    bool drop_boxes;                   /* Banks of class direct are write-only. */
     bool governed;                     /* There are users, and acts that need two of them (access.c). */
     bool keys;                         /* Accounts and names are encrypted; */
     unsigned keyless;                  /* this node (from 1) has no key in the storm, */

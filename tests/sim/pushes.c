@@ -17,6 +17,9 @@ static const char *pushed_name(const struct bank_request *r)
 void pushes_look(struct sim *s, unsigned bank, uint64_t term, const struct bank_request *r)
 {
     const char *name = pushed_name(r);
+    if (r->endpoint->write_only && r->place == BANK_DROP && r->op != BANK_WRITE) {
+        sim_fail(s, "I-25", "a write-only drop box is asked about %s", r->name);
+    }
     if (name == NULL) {
         return;
     }
@@ -46,7 +49,8 @@ static void hold_look(struct sim_host *h, unsigned shard, uint64_t term, const s
     char name[BANK_NAME_SIZE];
     char why[REASON_SIZE_MAX + 1];
     const struct delivery *d = bank_delivery(s, span_cstr(f->seal.name, name, sizeof name));
-    bool is_lesser = bank_is_lesser(s, bank_of_stream(s, shard, f->seal.stream));
+    unsigned bank = bank_of_stream(s, shard, f->seal.stream);
+    bool is_lesser = bank_is_lesser(s, bank);
     uint64_t looked_us = rows_sealed_of(s, shard, f->seal.file)->pushing_us + 1000ull * SIM_SETTLE_MS;
     const char *seen = NULL;
 
@@ -57,7 +61,8 @@ static void hold_look(struct sim_host *h, unsigned shard, uint64_t term, const s
     }
     if (d->moved_us != 0 && d->moved_us < looked_us) {
         seen = "its staged copy had gone by the push";
-    } else if (d->whole_us != 0 && d->whole_us < looked_us && bank_lies_there(s, name)) {
+    } else if (d->whole_us != 0 && d->whole_us < looked_us && !bank_is_drop_box(s, bank) &&
+               bank_lies_there(s, name)) {
         seen = "it lay there, whole";
     } else if (d->told_term == term) {
         seen = "this very leader had heard that all of it was written";

@@ -19,7 +19,11 @@ static const char *judge_pushing(const struct apply *a, const struct file_row *f
         return "an endpoint of class full (exactly-once delivery) does not need this step, because it "
                "delivers by an atomic rename";
     }
-    if (attempt->pushed) {
+    bool is_resend = a->command->level >= LEVEL_DROP_BOXES && a->command->file.again && attempt->pushed;
+    if (is_resend && attempt->resends_count >= UPLOAD_RESENDS_MAX) {
+        return "this upload attempt has used all its automatic resends";
+    }
+    if (attempt->pushed && !is_resend) {
         return "this upload attempt already sent the file, and may only check whether the bank has it";
     }
     if (f->cancel_wanted) {
@@ -28,7 +32,7 @@ static const char *judge_pushing(const struct apply *a, const struct file_row *f
     if (file_is_fenced(f)) {
         return "the file's upload is blocked, because it was stopped or taken for delivery by hand";
     }
-    if (attempt->promise == BANK_CLASS_HOLD) {
+    if (attempt->promise == BANK_CLASS_HOLD || is_resend) {
         return f->state == FILE_STAGED && attempt->attempt == f->staged_attempt
                    ? NULL
                    : "this upload attempt has no staged copy to deliver";
@@ -40,7 +44,8 @@ static const char *judge_pushing(const struct apply *a, const struct file_row *f
 }
 
 /* From here on one push of this attempt may reach the bank, at any time, and none but that one.
- * Committed before it, because nobody can tell later whether it was sent. */
+ * Committed before it, because nobody can tell later whether it was sent. Each automatic resend
+ * needs a PUSHING of its own, so that their limit holds across leaders. */
 enum sg_err apply_pushing(struct apply *a, struct file_row *f)
 {
     struct attempt_row attempt;
@@ -62,6 +67,7 @@ enum sg_err apply_pushing(struct apply *a, struct file_row *f)
     if (err != SG_OK || held) {
         return err;
     }
+    attempt.resends_count += attempt.pushed;
     attempt.pushed = true;
     attempt.staged = true;
     f->pushing_ms = a->command->time_ms > 0 ? a->command->time_ms : 1;

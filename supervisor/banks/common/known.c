@@ -32,6 +32,9 @@ static void note_probe(struct known *k, const struct bank_request *r, uint64_t n
     k->rename = r->endpoint->rename;
     k->fsync = r->endpoint->fsync;
     k->dir_fsync = r->endpoint->dir_fsync;
+    k->confirm = r->endpoint->confirm;
+    k->mode = r->endpoint->mode;
+    k->write_only = r->endpoint->write_only;
     o->probed_ms = wall_ms;
     if (r->answer == BANK_OK) { /* What it could not see is not what was there before. */
         o->free_bytes = r->free_bytes;
@@ -72,7 +75,8 @@ void known_note(struct known *k, const struct bank_request *r, uint64_t took_us,
 bool known_answers(const struct known *k, struct bank_request *r, uint64_t now_ms)
 {
     const struct endpoint_settings *e = r->endpoint;
-    bool is_same = k->rename == e->rename && k->fsync == e->fsync && k->dir_fsync == e->dir_fsync;
+    bool is_same = k->rename == e->rename && k->fsync == e->fsync && k->dir_fsync == e->dir_fsync &&
+                   k->confirm == e->confirm && k->mode == e->mode && k->write_only == e->write_only;
     if (r->op != BANK_PROBE || !is_same || r->is_anew || !k->is_probed ||
         now_ms - k->probed_ms >= BANK_PROBE_FRESH_MS) {
         return false;

@@ -13,6 +13,9 @@ struct known {
     uint64_t probed_ms;       /* monotonic: then, */
     enum rename_kind rename;  /* by these settings, on which what it finds depends. */
     enum flush_kind fsync, dir_fsync;
+    enum confirm_kind confirm;
+    uint32_t mode;
+    bool write_only;
 };
 
 /* Does it write a file: something that takes long, and that a rate limit is about? */

@@ -141,10 +141,13 @@ static int give_group(int fd, gid_t group, mode_t mode)
 }
 
 /* What is left of a try that failed. Nobody was told that it is whole: a full disk must not be filled
- * further, and the bank must not find half a file. */
+ * further, and the bank must not find half a file. A whole one under its final name may be delivered. */
 static void take_away(const struct bank_request *r, int dir)
 {
-    if (pace_may_remove(r)) {
+    struct stat st;
+    bool may_be_delivered = r->op == BANK_WRITE && (fstatat(dir, r->name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+                                                    (uint64_t)st.st_size >= r->data.n);
+    if (!may_be_delivered && pace_may_remove(r)) {
         (void)unlinkat(dir, r->name, 0);
     }
 }

@@ -81,7 +81,7 @@ static int on_connect(void *arg, curl_socket_t fd, curlsocktype purpose)
     return CURL_SOCKOPT_ALREADY_CONNECTED;
 }
 
-/* After the last byte of a file: until the server has read all and ends the connection, or nothing
+/* After the last byte of a file: until the server replies or ends the data connection, or nothing
  * moves any more. libcurl waits for the server's word a minute at most, which is short for what
  * lies in buffers before a slow line. */
 static void drain(struct ftp_line *l, int fd)
@@ -89,10 +89,10 @@ static void drain(struct ftp_line *l, int fd)
     int before = INT32_MAX;
     (void)shutdown(fd, SHUT_WR);
     while (!is_late(l)) {
-        struct pollfd p = {.fd = fd, .events = POLLIN};
+        struct pollfd p[] = {{.fd = fd, .events = POLLIN}, {.fd = l->taken, .events = POLLIN}};
         uint8_t sink[512];
         int left = 0;
-        if (poll(&p, 1, DRAIN_LOOK_MS) > 0 && recv(fd, sink, sizeof sink, 0) <= 0) {
+        if (poll(p, 2, DRAIN_LOOK_MS) > 0 && (p[1].revents != 0 || recv(fd, sink, sizeof sink, 0) <= 0)) {
             return;
         }
         if (ioctl(fd, TIOCOUTQ, &left) != 0) {
@@ -295,8 +295,8 @@ void ftp_line_read(struct ftp_line *l, const char *path, uint64_t from, ftp_take
     SET(l, CURLOPT_RESUME_FROM_LARGE, (curl_off_t)0);
 }
 
-void ftp_line_names(struct ftp_line *l, const char *dir, ftp_take *take, void *arg,
-                    struct ftp_reply replies[static 2])
+static void list_dir(struct ftp_line *l, const char *dir, bool names_only, ftp_take *take, void *arg,
+                     struct ftp_reply replies[static 2])
 {
     char command[FTP_PATH_SIZE_MAX + 8];
     const char *const commands[] = {command};
@@ -310,11 +310,29 @@ void ftp_line_names(struct ftp_line *l, const char *dir, ftp_take *take, void *a
     char path[FTP_PATH_SIZE_MAX + 2];
     (void)snprintf(path, sizeof path, "%s/", dir);
     SET(l, CURLOPT_FTP_FILEMETHOD, (long)CURLFTPMETHOD_SINGLECWD);
-    SET(l, CURLOPT_DIRLISTONLY, 1L);
+    SET(l, CURLOPT_DIRLISTONLY, (long)names_only);
     ftp_line_url(l, path);
-    receive(l, "NLST", take, arg, &replies[1]);
+    receive(l, names_only ? "NLST" : "LIST", take, arg, &replies[1]);
     SET(l, CURLOPT_DIRLISTONLY, 0L);
     SET(l, CURLOPT_FTP_FILEMETHOD, (long)CURLFTPMETHOD_NOCWD);
+}
+
+void ftp_line_names(struct ftp_line *l, const char *dir, ftp_take *take, void *arg,
+                    struct ftp_reply replies[static 2])
+{
+    list_dir(l, dir, true, take, arg, replies);
+}
+
+void ftp_line_details(struct ftp_line *l, const char *dir, ftp_take *take, void *arg,
+                      struct ftp_reply replies[static 2])
+{
+    l->has_listed_details = true;
+    list_dir(l, dir, false, take, arg, replies);
+}
+
+bool ftp_line_has_listed_details(const struct ftp_line *l)
+{
+    return l->has_listed_details;
 }
 
 static void set_callbacks(struct ftp_line *l)

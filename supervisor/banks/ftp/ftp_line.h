@@ -53,5 +53,10 @@ void ftp_line_read(struct ftp_line *l, const char *path, uint64_t from, ftp_take
 /* CWD to an absolute path, then NLST there: replies has one for each. */
 void ftp_line_names(struct ftp_line *l, const char *dir, ftp_take *take, void *arg,
                     struct ftp_reply replies[static 2]);
+/* The same with LIST, whose lines have no standard form. */
+void ftp_line_details(struct ftp_line *l, const char *dir, ftp_take *take, void *arg,
+                      struct ftp_reply replies[static 2]);
+/* Return true if ftp_line_details() was used on this line. */
+bool ftp_line_has_listed_details(const struct ftp_line *l);
 
 #endif

@@ -17,6 +17,7 @@ struct ftp_line {
     char error[CURL_ERROR_SIZE];
     char why[CURL_ERROR_SIZE + 64];
     bool stands;
+    bool has_listed_details;
 
     /* Connecting. */
     int control; /* Connected, until libcurl takes it; then -1. */

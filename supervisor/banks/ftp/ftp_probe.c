@@ -1,16 +1,54 @@
+/* Find the class of an FTP server. */
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/base/loop.h"
+#include "supervisor/banks/common/probe.h"
 #include "supervisor/banks/ftp/ftp_visit.h"
 
-#define PROBE_BYTES 4096
+struct ftp_probe {
+    struct probe probe;
+    struct ftp_visit *visit;
+    void (*upload_step)(struct ftp_visit *w);
+    struct ftp_reply rename_refusal;
+};
 
-/* It was looked at, and can't be used. */
-static bool refuse(struct ftp_visit *w, const char *text)
+static enum probe_refusal refusal_of(const struct ftp_visit *w)
 {
-    w->request->found = BANK_CLASS_NONE;
-    ftp_visit_answer(w->request, BANK_FAILED, text);
-    return false;
+    int code = w->refusal.code;
+    if (code < 450) { /* Lower codes are about the connection. */
+        return PROBE_NOT_REFUSED;
+    }
+    if (w->is_rename_refused) {
+        return PROBE_UNSUPPORTED;
+    }
+    return code == 451 || code == 452 || code == 552 ? PROBE_ERROR : PROBE_DENIED;
+}
+
+/* Turn the visit to another request. Return false, with r answered, if there is no connection. */
+static bool begin(struct ftp_visit *w, struct bank_request *r)
+{
+    w->request = r;
+    w->refusal = (struct ftp_reply){.code = 0};
+    w->is_rename_refused = false;
+    if (!ftp_visit_again(w)) {
+        ftp_visit_answer(r, BANK_FAILED,
+                         "the connection closed during the probe. The node retries automatically");
+    }
+    return w->line != NULL;
+}
+
+static enum probe_refusal execute(struct probe *p, struct bank_request *step)
+{
+    struct ftp_probe *x = CONTAINER_OF(p, struct ftp_probe, probe);
+    if (begin(x->visit, step)) {
+        x->upload_step(x->visit);
+    }
+    if (x->visit->is_rename_refused) {
+        x->rename_refusal = x->visit->refusal;
+    }
+    x->visit->request = p->request;
+    return refusal_of(x->visit);
 }
 
 /* Where the server says that the two are, whatever links their names go through. */
@@ -20,6 +58,9 @@ static bool are_apart(struct ftp_visit *w)
     char to_staging[FTP_COMMAND_SIZE], to_drop[FTP_COMMAND_SIZE];
     const char *const commands[] = {to_staging, "PWD", to_drop, "PWD"};
     struct ftp_reply replies[4];
+    if (endpoint_has_one_folder(w->request->endpoint)) {
+        return true;
+    }
     (void)snprintf(to_staging, sizeof to_staging, "CWD %s", w->staging);
     (void)snprintf(to_drop, sizeof to_drop, "CWD %s", w->drop);
     ftp_line_ask(w->line, commands, 4, replies);
@@ -45,52 +86,30 @@ static bool are_apart(struct ftp_visit *w)
     return true;
 }
 
-/* Looks are what all rests on: they must find what is there, and miss what is not. */
-static bool can_look(struct ftp_visit *w, enum bank_place place, const char *name)
+static void probe_staged(struct probe *p, struct ftp_visit *w)
 {
-    ftp_visit_look(w, place, name);
-    if (w->request->answer == BANK_ABSENT) {
-        return true;
+    struct bank_request *r = p->request;
+    p->is_staging_missing = !ftp_visit_staging(w);
+    if (p->is_staging_missing || !are_apart(w)) {
+        p->refusal = refusal_of(w);
+        return;
     }
-    if (w->request->answer == BANK_OK) {
-        return refuse(w, "cannot use this server: it reports a file that was removed or never created, so "
-                         "uploads cannot be verified. Tell the bank");
+    if (!probe_check_drop(p)) {
+        return;
     }
-    return false;
-}
-
-/* Sets the class. false: the request is answered otherwise. */
-static bool probe_rename(struct ftp_visit *w, const char *name, const char *to)
-{
-    struct bank_request *r = w->request;
-    struct ftp_reply replies[2];
-    ftp_visit_rename(w, BANK_STAGING, name, BANK_STAGING, to, replies);
-    if (!ftp_line_stands(w->line)) {
-        ftp_visit_say(w, BANK_FAILED, &replies[1], "cannot rename a file in", w->staging);
-        return false;
-    }
-    if (!ftp_is_done(&replies[1])) {
-        const struct ftp_reply *refused = replies[0].code >= 400 ? &replies[0] : &replies[1];
-        r->found = BANK_CLASS_DIRECT;
+    if (probe_upload(p, BANK_CLASS_HOLD)) {
+        bank_found(r, BANK_CLASS_HOLD,
+                   "FTP does not guarantee that a rename is atomic or survives a power failure, so after an "
+                   "interrupted upload an operator may have to ask the bank");
+    } else if (p->refusal == PROBE_UNSUPPORTED) {
+        char why[BANK_TEXT_SIZE];
+        const struct ftp_reply *reply = &CONTAINER_OF(p, struct ftp_probe, probe)->rename_refusal;
         (void)snprintf(
-            r->text, sizeof r->text,
+            why, sizeof why,
             "the server does not allow renames (\"%d %.60s\"), so files are written directly to drop_dir",
-            refused->code, refused->text);
-        return true;
+            reply->code, reply->text);
+        bank_found(r, BANK_CLASS_DIRECT, why);
     }
-    if (!can_look(w, BANK_STAGING, name)) {
-        return false;
-    }
-    ftp_visit_look(w, BANK_STAGING, to);
-    if (r->answer != BANK_OK || r->size_bytes != PROBE_BYTES) {
-        return refuse(
-            w, "cannot use this server: the file is missing after a rename in a test upload. Tell the bank");
-    }
-    r->found = BANK_CLASS_HOLD;
-    ftp_visit_answer(r, BANK_OK,
-                     "FTP does not guarantee that a rename is atomic or survives a power failure, so after "
-                     "an interrupted upload an operator may have to ask the bank");
-    return true;
 }
 
 static void warn_of_clear_text(struct ftp_visit *w)
@@ -102,37 +121,29 @@ static void warn_of_clear_text(struct ftp_visit *w)
     }
 }
 
-void ftp_visit_probe(struct ftp_visit *w)
+static void attempt(struct probe *p)
 {
-    static const uint8_t block[PROBE_BYTES];
+    struct ftp_visit *w = CONTAINER_OF(p, struct ftp_probe, probe)->visit;
+    struct bank_request *r = p->request;
+    if (!begin(w, r) || !ftp_visit_drop(w)) {
+        return;
+    }
+    if (r->endpoint->rename != RENAME_NONE) {
+        probe_staged(p, w);
+    } else if (r->endpoint->write_only || probe_check_drop(p)) { /* The bank would collect a test file. */
+        probe_found_direct(p);
+    }
+}
+
+void ftp_visit_probe(struct ftp_visit *w, void (*upload_step)(struct ftp_visit *w))
+{
     struct bank_request *r = w->request;
-    char to[BANK_NAME_SIZE];
-    (void)snprintf(to, sizeof to, "%.*s.2", BANK_NAME_SIZE - 3, r->name);
-    if (r->endpoint->rename == RENAME_NONE) { /* Every file that is tried there is taken for one of ours. */
-        if (can_look(w, BANK_DROP, r->name)) {
-            bank_found(r, BANK_CLASS_DIRECT,
-                       "files are written directly to drop_dir, because the endpoint's rename setting turns "
-                       "renames off");
-            warn_of_clear_text(w);
-        }
-        return;
-    }
-    if (!ftp_visit_drop(w) || !ftp_visit_staging(w) || !are_apart(w)) {
-        return;
-    }
-    /* Left by a probe that died. */
-    (void)ftp_visit_ask(w, "DELE", BANK_STAGING, r->name);
-    (void)ftp_visit_ask(w, "DELE", BANK_STAGING, to);
-    bool passed = can_look(w, BANK_STAGING, r->name) && can_look(w, BANK_DROP, r->name) &&
-                  ftp_visit_store(w, BANK_STAGING, r->name, span_of(block, sizeof block)) &&
-                  probe_rename(w, r->name, to);
-    if (ftp_visit_again(w)) {
-        (void)ftp_visit_ask(w, "DELE", BANK_STAGING, r->name);
-        (void)ftp_visit_ask(w, "DELE", BANK_STAGING, to);
-    }
-    r->size_bytes = 0;
-    if (passed) {
-        bank_found(r, r->found, r->text);
+    struct ftp_probe x = {.probe = {.execute = execute, .attempt = attempt, .request = r},
+                          .visit = w,
+                          .upload_step = upload_step};
+    probe_run(&x.probe);
+    w->request = r;
+    if (r->answer == BANK_OK) {
         warn_of_clear_text(w);
     }
 }

@@ -115,13 +115,26 @@ int64_t ftp_time_read(const char *text)
     return (((day.n * 24ll + time / 10000) * 60 + time / 100 % 100) * 60 + time % 100) * 1000;
 }
 
+bool ftp_details_is_no_file(struct span line)
+{
+    static const char total[] = "total ";
+    static const char dos_dir[] = " <DIR> ";
+    size_t n = sizeof total - 1;
+    bool is_total = line.n > n && memcmp(line.p, total, n) == 0 && is_digit(line.p[n]);
+    bool is_unix_dir = line.n > 10 && line.p[0] == 'd' && (line.p[1] == 'r' || line.p[1] == '-') &&
+                       (line.p[2] == 'w' || line.p[2] == '-');
+    return is_total || is_unix_dir || memmem(line.p, line.n, dos_dir, sizeof dos_dir - 1) != NULL;
+}
+
 static void line_end(struct ftp_names *names)
 {
     size_t n = names->n;
     n -= n > 0 && names->line[n - 1] == '\r';
     const char *slash = memrchr(names->line, '/', n);
     size_t from = slash == NULL ? 0 : (size_t)(slash - names->line) + 1;
-    if (!names->is_long && n > from) {
+    if (names->has_details && n > 0) {
+        names->take(names->arg, span_of(names->line, n));
+    } else if (!names->is_long && n > from) {
         names->take(names->arg, span_of(names->line + from, n - from));
     }
     names->n = 0;

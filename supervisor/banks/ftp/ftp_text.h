@@ -56,10 +56,14 @@ bool ftp_size_read(const char *text, uint64_t *out);
 /* The same to MDTM, "20261224134500" in UTC, perhaps with fractions: Unix time in ms. 0: it is none. */
 int64_t ftp_time_read(const char *text);
 
+/* Return true if a line of a LIST is a total or a directory. Any other line may be a file. */
+bool ftp_details_is_no_file(struct span line);
+
 /* A listing of names (NLST), as it arrives in parts. */
 struct ftp_names {
     void (*take)(void *arg, struct span name); /* Each without its directory, if the server writes one. */
     void *arg;
+    bool has_details; /* Set for a LIST: take() gets whole lines, and the start of one that does not fit. */
     char line[FTP_LINE_SIZE_MAX];
     size_t n;
     bool is_long; /* The line at hand does not fit: none of ours, and left out. */

@@ -36,6 +36,7 @@ void ftp_visit_say(struct ftp_visit *w, enum bank_answer a, const struct ftp_rep
                    const char *where)
 {
     struct bank_request *r = w->request;
+    w->refusal = *reply;
     if (reply->code == 0) {
         const char *why = w->line != NULL ? ftp_line_why(w->line) : "";
         r->answer = reply->is_asked ? BANK_DOUBT : a;
@@ -58,7 +59,9 @@ const char *ftp_visit_dir(const struct ftp_visit *w, enum bank_place place)
 void ftp_visit_path(const struct ftp_visit *w, enum bank_place place, const char *name, char *out)
 {
     const char *dir = ftp_visit_dir(w, place);
-    (void)snprintf(out, FTP_VISIT_PATH_SIZE, "%s%s%s", dir, dir[1] == '\0' ? "" : "/", name);
+    char stored[ONE_FOLDER_NAME_SIZE];
+    (void)snprintf(out, FTP_VISIT_PATH_SIZE, "%s%s%s", dir, dir[1] == '\0' ? "" : "/",
+                   one_folder_name(w->request->endpoint, place, name, stored));
 }
 
 bool ftp_visit_again(struct ftp_visit *w)
@@ -96,6 +99,57 @@ struct ftp_reply ftp_visit_ask(struct ftp_visit *w, const char *command, enum ba
     return ftp_visit_ask_path(w, command, path);
 }
 
+/* --- Listing ---------------------------------------------------------------------------------- */
+
+struct details {
+    struct ftp_names lines;
+    bool has_file;
+    size_t size_bytes;
+};
+
+static void details_take(void *arg, struct span line)
+{
+    struct details *d = arg;
+    d->has_file |= !ftp_details_is_no_file(line);
+}
+
+static bool details_part(void *arg, struct span part)
+{
+    struct details *d = arg;
+    d->size_bytes += part.n;
+    ftp_names_take(&d->lines, part);
+    return d->size_bytes <= FTP_LISTING_MAX_BYTES;
+}
+
+/* Return true if a complete LIST shows no file, and only then set replies. */
+static bool is_empty(struct ftp_visit *w, const char *dir, struct ftp_reply replies[static 2])
+{
+    struct details d = {.lines = {.take = details_take, .arg = &d, .has_details = true}};
+    struct ftp_reply got[2];
+    ftp_line_details(w->line, dir, details_part, &d, got);
+    ftp_names_end(&d.lines);
+    if (!ftp_is_done(&got[0]) || !ftp_is_done(&got[1]) || !ftp_line_stands(w->line) || d.has_file) {
+        return false;
+    }
+    memcpy(replies, got, sizeof got);
+    return true;
+}
+
+/* The codes 450 and 550 also mean "forbidden", so LIST must confirm that the directory is empty. A refused
+ * NLST costs the connection, which is why the next listing starts with LIST. */
+void ftp_visit_names(struct ftp_visit *w, const char *dir, ftp_take *take, void *arg,
+                     struct ftp_reply replies[static 2])
+{
+    replies[0] = replies[1] = (struct ftp_reply){.code = 0};
+    if (ftp_line_has_listed_details(w->line) && (is_empty(w, dir, replies) || !ftp_visit_again(w))) {
+        return;
+    }
+    ftp_line_names(w->line, dir, take, arg, replies);
+    if ((replies[1].code == 450 || replies[1].code == 550) && ftp_visit_again(w)) {
+        (void)is_empty(w, dir, replies);
+    }
+}
+
 /* --- Looking ---------------------------------------------------------------------------------- */
 
 struct search {
@@ -125,17 +179,18 @@ static bool search_part(void *arg, struct span part)
  * connection was cut may pass for a whole one. */
 static void look_closer(struct ftp_visit *w, enum bank_place place, const char *name)
 {
-    struct search s = {.wanted = name};
+    char stored[ONE_FOLDER_NAME_SIZE];
+    struct search s = {.wanted = one_folder_name(w->request->endpoint, place, name, stored)};
     struct ftp_reply replies[2];
     const char *dir = ftp_visit_dir(w, place);
     s.names.take = search_take;
     s.names.arg = &s;
-    ftp_line_names(w->line, dir, search_part, &s, replies);
+    ftp_visit_names(w, dir, search_part, &s, replies);
     ftp_names_end(&s.names);
     if (!ftp_is_done(&replies[0])) {
         ftp_visit_say(w, BANK_FAILED, &replies[0],
                       place == BANK_DROP ? "cannot open drop_dir" : "cannot open staging_dir", dir);
-    } else if (!ftp_is_done(&replies[1]) || !ftp_line_stands(w->line)) {
+    } else if (!ftp_is_done(&replies[1]) || !ftp_visit_is_connected(w)) {
         ftp_visit_say(w, BANK_FAILED, &replies[1], "cannot list", dir);
     } else if (s.is_found) {
         ftp_visit_answer(w->request, BANK_DOUBT,
@@ -196,11 +251,23 @@ bool ftp_visit_staging(struct ftp_visit *w)
 
 /* --- Storing and renaming ---------------------------------------------------------- */
 
+/* A STOR whose reply was lost may have delivered the file. Only a short size shows that it did not. */
+static bool is_partial(struct ftp_visit *w, enum bank_place place, const char *name)
+{
+    uint64_t size_bytes = 0;
+    if (w->request->endpoint->write_only) {
+        return false;
+    }
+    struct ftp_reply reply = ftp_visit_ask(w, "SIZE", place, name);
+    return ftp_is_done(&reply) && ftp_size_read(reply.text, &size_bytes) && size_bytes < w->request->data.n;
+}
+
 /* Ours alone, and nobody was told that it is whole: a full disk must not be filled further by what is
  * left of each try, and the bank must not find half a file. */
 static void take_away(struct ftp_visit *w, enum bank_place place, const char *name)
 {
-    if (ftp_visit_again(w) && pace_may_remove(w->request)) {
+    const struct bank_request *r = w->request;
+    if (ftp_visit_again(w) && (r->op != BANK_WRITE || is_partial(w, place, name)) && pace_may_remove(r)) {
         (void)ftp_visit_ask(w, "DELE", place, name);
     }
 }
@@ -220,6 +287,9 @@ bool ftp_visit_store(struct ftp_visit *w, enum bank_place place, const char *nam
             take_away(w, place, name);
         }
         return false;
+    }
+    if (r->op == BANK_WRITE && r->endpoint->write_only) {
+        return true; /* The reply is all that such a server gives. */
     }
     /* The answer is no proof: one whose data connection was cut may say that all is well. */
     reply = ftp_visit_ask_path(w, "SIZE", path);

@@ -3,12 +3,13 @@
 #define SUPERVISOR_BANKS_FTP_FTP_VISIT_H
 
 #include "shard/ports/bank.h"
+#include "supervisor/banks/common/one_folder.h"
 #include "supervisor/banks/ftp/ftp_line.h"
 
 #define FTP_VISIT_PATH_SIZE (FTP_PATH_SIZE_MAX + 1)
 #define FTP_COMMAND_SIZE (FTP_VISIT_PATH_SIZE + 8)
 
-CHECK_STATIC(2 * PATH_SIZE_MAX + 2 + BANK_NAME_SIZE <= FTP_PATH_SIZE_MAX,
+CHECK_STATIC(2 * PATH_SIZE_MAX + 2 + ONE_FOLDER_NAME_SIZE <= FTP_PATH_SIZE_MAX,
              "FTP_PATH_SIZE_MAX must fit the home directory, a directory and a file name");
 
 struct ftp_visit {
@@ -17,6 +18,8 @@ struct ftp_visit {
     const struct bank_node *node;
     char staging[FTP_VISIT_PATH_SIZE]; /* Absolute. */
     char drop[FTP_VISIT_PATH_SIZE];
+    struct ftp_reply refusal; /* The last one that ftp_visit_say() reported. */
+    bool is_rename_refused;   /* That reply was to RNFR or RNTO. */
 };
 
 /* What a request leaves behind where nothing else is said: BANK_DOUBT, and the line may have ended. */
@@ -41,6 +44,9 @@ struct ftp_reply ftp_visit_ask_path(struct ftp_visit *w, const char *verb, const
 /* One command, "SIZE /in/name". */
 struct ftp_reply ftp_visit_ask(struct ftp_visit *w, const char *command, enum bank_place place,
                                const char *name);
+/* Like ftp_line_names(), also for a server that refuses NLST in an empty directory. May reconnect. */
+void ftp_visit_names(struct ftp_visit *w, const char *dir, ftp_take *take, void *arg,
+                     struct ftp_reply replies[static 2]);
 /* Sets the answer: BANK_OK with the size, BANK_ABSENT, or what hinders. */
 void ftp_visit_look(struct ftp_visit *w, enum bank_place place, const char *name);
 /* A new file, of the right size. false: the request is answered, and nothing of it is left as far as
@@ -54,6 +60,7 @@ void ftp_visit_rename(struct ftp_visit *w, enum bank_place from, const char *nam
 bool ftp_visit_staging(struct ftp_visit *w);
 bool ftp_visit_drop(struct ftp_visit *w);
 
-void ftp_visit_probe(struct ftp_visit *w);
+/* Answer a BANK_PROBE. Its test upload is executed with upload_step. */
+void ftp_visit_probe(struct ftp_visit *w, void (*upload_step)(struct ftp_visit *w));
 
 #endif

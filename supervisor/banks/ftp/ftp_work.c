@@ -67,6 +67,8 @@ static void do_create(struct ftp_visit *w)
         if (!ftp_visit_is_connected(w)) {
             ftp_visit_say(w, BANK_DOUBT, &reply, "cannot check for a file in", w->staging);
         }
+    } else if (r->op == BANK_WRITE && r->endpoint->write_only) {
+        r->answer = BANK_ABSENT; /* Nothing can be checked. */
     } else {
         ftp_visit_look(w, r->place, r->name);
         r->answer = r->answer == BANK_OK ? BANK_EXISTS : r->answer;
@@ -107,6 +109,7 @@ static void do_rename(struct ftp_visit *w)
         return;
     }
     /* Some servers rename by copying: what was refused halfway is not known to have changed nothing. */
+    w->is_rename_refused = refused->code >= 400;
     bool is_untouched = replies[0].code >= 400 || !replies[1].is_asked;
     ftp_visit_say(w, is_untouched ? BANK_FAILED : BANK_DOUBT, refused, "cannot rename a file into",
                   ftp_visit_dir(w, r->to_place));
@@ -128,6 +131,22 @@ static void do_remove(struct ftp_visit *w)
     }
 }
 
+static void upload_step(struct ftp_visit *w)
+{
+    struct bank_request *r = w->request;
+    if (r->op == BANK_STAT) {
+        ftp_visit_look(w, r->place, r->name);
+    } else if (r->op == BANK_RENAME) {
+        do_rename(w);
+    } else if (r->op == BANK_SYNC) { /* FTP has no way to ask for it, which the class says. */
+        r->answer = BANK_OK;
+    } else if (r->op == BANK_REMOVE) {
+        do_remove(w);
+    } else {
+        do_create(w);
+    }
+}
+
 /* --- LIST and READ ----------------------------------------------------------------------------------------------- */
 
 struct list {
@@ -139,7 +158,7 @@ struct list {
 static void list_take(void *arg, struct span name)
 {
     struct list *x = arg;
-    bank_list_add(x->request, name);
+    one_folder_list_add(x->request, name);
 }
 
 static bool list_part(void *arg, struct span part)
@@ -160,7 +179,7 @@ static void do_list(struct ftp_visit *w)
     x.names.take = list_take;
     x.names.arg = &x;
     bank_list_begin(r);
-    ftp_line_names(w->line, dir, list_part, &x, replies);
+    ftp_visit_names(w, dir, list_part, &x, replies);
     ftp_names_end(&x.names);
     if (!ftp_is_done(&replies[0]) || !ftp_is_done(&replies[1]) || !ftp_visit_is_connected(w)) {
         bank_list_drop(r);
@@ -248,10 +267,13 @@ void ftp_work(struct ftp_visit *w)
     switch (r->op) {
     case BANK_CREATE:
     case BANK_WRITE:
-        do_create(w);
+    case BANK_RENAME:
+    case BANK_SYNC:
+    case BANK_REMOVE:
+        upload_step(w);
         break;
     case BANK_STAT:
-        ftp_visit_look(w, r->place, r->name);
+        upload_step(w);
         if (r->answer == BANK_OK && r->place == BANK_INBOUND) {
             struct ftp_reply reply = ftp_visit_ask(w, "MDTM", r->place, r->name);
             r->changed_ms = ftp_is_done(&reply) ? ftp_time_read(reply.text) : 0;
@@ -260,17 +282,8 @@ void ftp_work(struct ftp_visit *w)
             r->answer = ftp_is_done(&reply) ? BANK_ABSENT : BANK_DOUBT; /* A directory is no file. */
         }
         break;
-    case BANK_RENAME:
-        do_rename(w);
-        break;
-    case BANK_SYNC: /* FTP has no way to ask for it, which the class says. */
-        r->answer = BANK_OK;
-        break;
-    case BANK_REMOVE:
-        do_remove(w);
-        break;
     case BANK_PROBE:
-        ftp_visit_probe(w);
+        ftp_visit_probe(w, upload_step);
         break;
     case BANK_LIST:
         do_list(w);

@@ -1,9 +1,18 @@
+/* Find the class of an SFTP server. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/base/loop.h"
+#include "supervisor/banks/common/probe.h"
+#include "supervisor/banks/common/tcp_connect.h"
 #include "supervisor/banks/sftp/sftp_visit.h"
 
-#define PROBE_BYTES 4096
+struct sftp_probe {
+    struct probe probe;
+    struct sftp_visit *visit;
+    void (*upload_step)(struct sftp_visit *w);
+};
 
 static bool refuse(struct sftp_visit *w, const char *text)
 {
@@ -11,11 +20,25 @@ static bool refuse(struct sftp_visit *w, const char *text)
     return false;
 }
 
-/* It was looked at, and can promise nothing. */
-static bool refuse_for_good(struct sftp_visit *w, const char *text)
+static enum probe_refusal refusal_of(const struct sftp_visit *w)
 {
-    w->request->found = BANK_CLASS_NONE;
-    return refuse(w, text);
+    if (w->s->is_broken || w->refusal == SFTP_OK) {
+        return PROBE_NOT_REFUSED;
+    }
+    if (w->refusal == SFTP_UNSUPPORTED) {
+        return PROBE_UNSUPPORTED;
+    }
+    return sftp_visit_answer_for(w->refusal) == BANK_FAILED ? PROBE_DENIED : PROBE_ERROR;
+}
+
+static enum probe_refusal execute(struct probe *p, struct bank_request *step)
+{
+    const struct sftp_probe *x = CONTAINER_OF(p, struct sftp_probe, probe);
+    struct sftp_visit w = *x->visit;
+    w.request = step;
+    w.refusal = SFTP_OK;
+    x->upload_step(&w);
+    return refusal_of(&w);
 }
 
 static bool offers(const struct sftp_visit *w, enum sftp_extension extension)
@@ -23,16 +46,18 @@ static bool offers(const struct sftp_visit *w, enum sftp_extension extension)
     return (w->s->extensions & (unsigned)extension) != 0;
 }
 
-static bool are_dirs_there(struct sftp_visit *w)
+/* --- The directories --------------------------------------------------------------------- */
+
+static bool are_dirs_there(struct probe *p, struct sftp_visit *w)
 {
     struct sftp_attrs found;
     if (!sftp_visit_is_dir_there(w, "cannot access drop_dir", w->drop)) {
         return false;
     }
-    if (sftp_stat(w->s, w->staging, &found) == SFTP_NO_SUCH_FILE && !sftp_visit_make_staging(w)) {
-        return false;
-    }
-    return sftp_visit_is_dir_there(w, "cannot access staging_dir", w->staging);
+    p->is_staging_missing =
+        (sftp_stat(w->s, w->staging, &found) == SFTP_NO_SUCH_FILE && !sftp_visit_make_staging(w)) ||
+        !sftp_visit_is_dir_there(w, "cannot access staging_dir", w->staging);
+    return !p->is_staging_missing;
 }
 
 /* Whatever links their names go through. */
@@ -40,6 +65,9 @@ static bool are_apart(struct sftp_visit *w)
 {
     char staging[SFTP_VISIT_PATH_SIZE];
     char drop[SFTP_VISIT_PATH_SIZE];
+    if (endpoint_has_one_folder(w->request->endpoint)) {
+        return true;
+    }
     enum sftp_status status = sftp_realpath(w->s, w->staging, staging, sizeof staging);
     if (status == SFTP_OK) {
         status = sftp_realpath(w->s, w->drop, drop, sizeof drop);
@@ -78,72 +106,32 @@ static bool is_one_file_system(struct sftp_visit *w)
     return true;
 }
 
-static bool probe_create(struct sftp_visit *w, const char *path, struct span data)
+/* --- Class full ---------------------------------------------------------------------------- */
+
+/* Each check returns false if the server falls short of class full, and has then answered the request. */
+static bool found_hold(struct sftp_visit *w, const char *why)
 {
-    struct sftp_handle h;
-    const char *what = "cannot create a file in";
-    enum sftp_status status = sftp_create(w->s, path, BANK_FILE_MODE, &h);
-    if (status == SFTP_OK) {
-        what = "cannot write a file in"; /* A full disk shows here, before any claim. */
-        status = sftp_write(w->s, &h, 0, data);
-        status = status == SFTP_OK && sftp_visit_flushes_files(w) ? sftp_fsync(w->s, &h) : status;
-        enum sftp_status closed = sftp_close(w->s, &h);
-        status = status == SFTP_OK ? closed : status;
-    }
-    if (status != SFTP_OK) {
-        sftp_visit_say(w, BANK_FAILED, status, what, w->staging);
-        if (status == SFTP_FAILURE) {
-            sftp_visit_explain(w, BANK_STAGING);
-        }
-    }
-    return status == SFTP_OK;
+    bank_found(w->request, BANK_CLASS_HOLD, why);
+    return false;
 }
 
-/* from becomes to, which is then of that size, and from is gone. */
-static bool probe_rename(struct sftp_visit *w, const char *from, const char *to, uint64_t size_bytes)
+static bool has_extensions(struct sftp_visit *w)
 {
-    struct sftp_attrs gone, there;
-    enum sftp_status status = sftp_visit_rename(w, from, to);
-    if (status == SFTP_UNSUPPORTED) {
-        bank_found(w->request, BANK_CLASS_DIRECT, "this server does not support renames");
-        return false;
+    const struct endpoint_settings *e = w->request->endpoint;
+    if (!offers(w, SFTP_POSIX_RENAME)) {
+        return found_hold(w, "this server does not support posix-rename@openssh.com, so a rename may not be "
+                             "atomic. Ask the bank for a server that does");
     }
-    if (status != SFTP_OK) {
-        sftp_visit_say(w, BANK_FAILED, status, "cannot rename a file in", w->staging);
-        return false;
-    }
-    if (sftp_lstat(w->s, from, &gone) != SFTP_NO_SUCH_FILE || sftp_lstat(w->s, to, &there) != SFTP_OK ||
-        there.size_bytes != size_bytes) {
-        return refuse_for_good(w, "cannot use this server: a rename leaves the old name or loses the file, "
-                                  "so uploads are not safe. Tell the bank");
+    if (!offers(w, SFTP_FSYNC) && e->fsync == FLUSH_AUTO) {
+        return found_hold(w, "this server does not support fsync@openssh.com, so a power failure could lose "
+                             "an upload. Ask the bank for a server that does");
     }
     return true;
 }
 
-static bool probe_names(struct sftp_visit *w, const char *from, const char *to)
-{
-    static const uint8_t block[PROBE_BYTES];
-    struct sftp_handle h;
-    if (!probe_create(w, from, span_of(block, sizeof block))) {
-        return false;
-    }
-    enum sftp_status again = sftp_create(w->s, from, BANK_FILE_MODE, &h);
-    if (again == SFTP_OK) {
-        return refuse_for_good(
-            w, "cannot use this server: the same name can be created twice in staging_dir, so a file could "
-               "be uploaded twice. Ask the bank for a server with exclusive create");
-    }
-    if (again == SFTP_BROKEN || !probe_rename(w, from, to, PROBE_BYTES)) {
-        return false;
-    }
-    /* Onto a name that is there, too: only the real one replaces. */
-    return !offers(w, SFTP_POSIX_RENAME) || w->request->endpoint->rename == RENAME_V3 ||
-           (probe_create(w, from, SPAN_NONE) && probe_rename(w, from, to, 0));
-}
-
 /* A directory that can't be flushed lowers the promise; one that is gone has none. The server and
  * the user's rights say it with one number. */
-static bool probe_flush(struct sftp_visit *w, const char *key, const char *dir)
+static bool can_flush(struct sftp_visit *w, const char *key, const char *dir)
 {
     struct bank_request *r = w->request;
     enum sftp_status status = r->endpoint->dir_fsync == FLUSH_OFF ? SFTP_OK : sftp_visit_flush(w, dir);
@@ -156,69 +144,156 @@ static bool probe_flush(struct sftp_visit *w, const char *key, const char *dir)
                    key, dir, w->s->text);
     if (status == SFTP_NO_SUCH_FILE || status == SFTP_BROKEN) {
         r->answer = BANK_FAILED;
-    } else {
-        bank_found(r, BANK_CLASS_HOLD, r->text);
+        return false;
     }
-    return false;
+    return found_hold(w, r->text);
 }
 
-/* It can be used. What can it promise, and why is that not all? */
-static void say_promise(struct sftp_visit *w)
+/* Create a test file with one byte in it, and leave it open. */
+static bool begin_file(struct sftp_visit *w, const char *path, struct sftp_handle *h)
+{
+    enum sftp_status status = sftp_create(w->s, path, BANK_FILE_MODE, h);
+    if (status == SFTP_OK) {
+        status = sftp_write(w->s, h, 0, span_str("1"));
+        if (status != SFTP_OK) {
+            (void)sftp_close(w->s, h);
+        }
+    }
+    if (status != SFTP_OK) {
+        sftp_visit_say(w, BANK_FAILED, status, "cannot write a file in", w->staging);
+    }
+    return status == SFTP_OK;
+}
+
+/* Some servers refuse a second create only after they have moved the first file away. */
+static bool creates_exclusively(struct sftp_visit *w, const char *path)
+{
+    struct sftp_handle h;
+    struct sftp_attrs found;
+    if (!begin_file(w, path, &h)) {
+        return false;
+    }
+    (void)sftp_close(w->s, &h); /* The size below shows whether it worked. */
+    bool is_created_again = sftp_create(w->s, path, BANK_FILE_MODE, &h) == SFTP_OK;
+    if (is_created_again) {
+        (void)sftp_close(w->s, &h);
+    }
+    if (is_created_again || sftp_lstat(w->s, path, &found) != SFTP_OK || found.size_bytes != 1) {
+        return found_hold(w, "this server ignores exclusive create, so it may not rename atomically either. "
+                             "Ask the bank for a server that supports both");
+    }
+    return true;
+}
+
+/* Advertising posix-rename proves nothing. Link and unlink cannot replace a name. A copy and a delete
+ * can, but a later write through an open handle does not reach the copy. */
+static bool renames_atomically(struct sftp_visit *w, const char *from, const char *existing)
+{
+    struct sftp_handle h;
+    struct sftp_attrs found;
+    if (!begin_file(w, from, &h)) {
+        return false;
+    }
+    bool is_moved = sftp_posix_rename(w->s, from, existing) == SFTP_OK &&
+                    sftp_write(w->s, &h, 1, span_str("2")) == SFTP_OK;
+    is_moved = sftp_close(w->s, &h) == SFTP_OK && is_moved &&
+               sftp_lstat(w->s, from, &found) == SFTP_NO_SUCH_FILE &&
+               sftp_lstat(w->s, existing, &found) == SFTP_OK && found.size_bytes == 2;
+    return is_moved || found_hold(w, "this server's rename does not move a file in one step, as on a POSIX "
+                                     "file system. Ask the bank for a server that does");
+}
+
+static bool has_posix_names(struct sftp_visit *w)
+{
+    char name[BANK_NAME_SIZE];
+    char paths[2][SFTP_VISIT_PATH_SIZE];
+    for (int i = 0; i < 2; i++) { /* These names are new, in case an earlier probe left its files. */
+        (void)snprintf(name, sizeof name, "%" PRIu64 "-%d-%.*s", tcp_now_ms(), i, BANK_NAME_SIZE - 40,
+                       w->request->name);
+        sftp_visit_path(w, BANK_STAGING, name, paths[i]);
+    }
+    bool has_passed = creates_exclusively(w, paths[0]) && renames_atomically(w, paths[1], paths[0]);
+    (void)sftp_remove(w->s, paths[0]);
+    if (!has_passed) {
+        (void)sftp_remove(w->s, paths[1]);
+    }
+    return has_passed;
+}
+
+/* --- One attempt ----------------------------------------------------------------------------- */
+
+/* The bank would collect a test file, so only the checks before a write can be tried. */
+static void probe_direct(struct probe *p, struct sftp_visit *w)
+{
+    bool is_write_only = w->request->endpoint->write_only;
+    if (!sftp_visit_is_dir_there(w, "cannot access drop_dir", w->drop)) {
+        p->refusal = refusal_of(w);
+        if (!is_write_only || w->refusal == SFTP_NO_SUCH_FILE || w->s->is_broken) {
+            return;
+        }
+    }
+    if (is_write_only || probe_check_drop(p)) {
+        probe_found_direct(p);
+    }
+}
+
+static void probe_staged(struct probe *p, struct sftp_visit *w)
 {
     struct bank_request *r = w->request;
-    if (!offers(w, SFTP_POSIX_RENAME)) {
-        bank_found(r, BANK_CLASS_HOLD,
-                   "this server does not support posix-rename@openssh.com, so a rename may not be atomic. "
-                   "Ask the bank for a server that does");
-    } else if (!offers(w, SFTP_FSYNC) && r->endpoint->fsync == FLUSH_AUTO) {
-        bank_found(r, BANK_CLASS_HOLD,
-                   "this server does not support fsync@openssh.com, so a power failure could lose an upload. "
-                   "Ask the bank for a server that does");
-    } else if (probe_flush(w, "staging_dir", w->staging) && probe_flush(w, "drop_dir", w->drop)) {
+    bool is_full =
+        has_extensions(w) && can_flush(w, "staging_dir", w->staging) && can_flush(w, "drop_dir", w->drop);
+    if (is_full && r->endpoint->rename == RENAME_V3) {
+        is_full = found_hold(w, "the endpoint's rename setting limits its class (its delivery guarantee)");
+    }
+    if (r->answer == BANK_FAILED) {
+        return;
+    }
+    /* The class counts only if the test upload passes. */
+    char why[BANK_TEXT_SIZE];
+    memcpy(why, r->text, sizeof why);
+    r->found = BANK_CLASS_UNKNOWN;
+    bool has_passed = probe_upload(p, is_full ? BANK_CLASS_FULL : BANK_CLASS_HOLD);
+    if (!has_passed && is_full && p->refusal == PROBE_UNSUPPORTED) {
+        is_full = false;
+        memcpy(why, r->text, sizeof why);
+        has_passed = probe_upload(p, BANK_CLASS_HOLD);
+    }
+    if (!has_passed && p->failed_op == BANK_RENAME && p->refusal == PROBE_UNSUPPORTED) {
+        bank_found(r, BANK_CLASS_DIRECT, "this server does not support renames");
+    } else if (has_passed && !is_full) {
+        bank_found(r, BANK_CLASS_HOLD, why);
+    } else if (has_passed && has_posix_names(w)) {
         bank_found(r, BANK_CLASS_FULL, "");
     }
 }
 
-/* Nothing can be tried where every file is taken for one of ours. */
-static void probe_direct(struct sftp_visit *w)
+static void attempt(struct probe *p)
 {
-    if (sftp_visit_is_dir_there(w, "cannot access drop_dir", w->drop)) {
-        bank_found(w->request, BANK_CLASS_DIRECT,
-                   "files are written directly to drop_dir, because the endpoint's rename setting turns "
-                   "renames off");
+    struct sftp_visit w = *CONTAINER_OF(p, struct sftp_probe, probe)->visit;
+    struct bank_request *r = p->request;
+    w.request = r;
+    if (r->endpoint->rename == RENAME_NONE) {
+        probe_direct(p, &w);
+    } else if (r->endpoint->fsync == FLUSH_REQUIRE && !offers(&w, SFTP_FSYNC)) {
+        r->found = BANK_CLASS_NONE;
+        (void)refuse(
+            &w, "the endpoint's setting 'fsync: require' needs fsync@openssh.com, which this server does not "
+                "support. Ask the bank for a server that does, or set fsync: auto");
+    } else if (!are_dirs_there(p, &w) || !are_apart(&w) || !is_one_file_system(&w)) {
+        p->refusal = refusal_of(&w);
+    } else if (probe_check_drop(p)) {
+        probe_staged(p, &w);
+    }
+    if (w.s->is_broken) { /* A check that was cut short says nothing about the class. */
+        r->found = BANK_CLASS_UNKNOWN;
+        r->answer = BANK_DOUBT;
     }
 }
 
-void sftp_visit_probe(struct sftp_visit *w)
+void sftp_visit_probe(struct sftp_visit *w, void (*upload_step)(struct sftp_visit *w))
 {
-    struct bank_request *r = w->request;
-    char name[BANK_NAME_SIZE];
-    char from[SFTP_VISIT_PATH_SIZE];
-    char to[SFTP_VISIT_PATH_SIZE];
-    (void)snprintf(name, sizeof name, "%.*s.2", BANK_NAME_SIZE - 3, r->name);
-    sftp_visit_path(w, BANK_STAGING, r->name, from);
-    sftp_visit_path(w, BANK_STAGING, name, to);
-    if (r->endpoint->rename == RENAME_NONE) {
-        probe_direct(w);
-        return;
-    }
-    if (r->endpoint->fsync == FLUSH_REQUIRE && !offers(w, SFTP_FSYNC)) {
-        (void)refuse_for_good(
-            w, "the endpoint's setting 'fsync: require' needs fsync@openssh.com, which this server does not "
-               "support. Ask the bank for a server that does, or set fsync: auto");
-        return;
-    }
-    r->promise = BANK_CLASS_HOLD; /* To see what it can do at its best. */
-    if (!are_dirs_there(w) || !are_apart(w) || !is_one_file_system(w)) {
-        return;
-    }
-    /* Left by a probe that died. */
-    (void)sftp_remove(w->s, from);
-    (void)sftp_remove(w->s, to);
-    bool passed = probe_names(w, from, to);
-    (void)sftp_remove(w->s, from);
-    (void)sftp_remove(w->s, to);
-    if (passed) {
-        say_promise(w);
-    }
+    struct sftp_probe x = {.probe = {.execute = execute, .attempt = attempt, .request = w->request},
+                           .visit = w,
+                           .upload_step = upload_step};
+    probe_run(&x.probe);
 }

@@ -118,7 +118,7 @@ static enum sftp_status collect(struct sftp *s, struct sftp_call *c, char text[s
 enum sftp_status sftp_finish(struct sftp *s, const struct sftp_handle *file, struct sftp_end *e)
 {
     struct sftp_call set, flush, look, end, named, dir_flush, dir_end;
-    e->set = e->flushed = e->by_name = e->dir_flushed = SFTP_OK;
+    e->set = e->flushed = e->by_handle = e->by_name = e->dir_flushed = SFTP_OK;
     e->text[0] = '\0';
     if (e->permissions != 0) {
         sftp_set_mode_send(s, &set, file, e->permissions);
@@ -126,7 +126,9 @@ enum sftp_status sftp_finish(struct sftp *s, const struct sftp_handle *file, str
     if (e->is_flushed) {
         sftp_fsync_send(s, &flush, file);
     }
-    sftp_fstat_send(s, &look, file, &e->handle_attrs);
+    if (e->is_measured) {
+        sftp_fstat_send(s, &look, file, &e->handle_attrs);
+    }
     sftp_close_send(s, &end, file);
     if (e->path != NULL) {
         sftp_lstat_send(s, &named, e->path, &e->name_attrs);
@@ -141,7 +143,9 @@ enum sftp_status sftp_finish(struct sftp *s, const struct sftp_handle *file, str
     if (e->is_flushed) {
         e->flushed = collect(s, &flush, e->text);
     }
-    e->by_handle = collect(s, &look, e->text);
+    if (e->is_measured) {
+        e->by_handle = sftp_call_wait(s, &look);
+    }
     e->closed = collect(s, &end, e->text);
     if (e->path != NULL) {
         e->by_name = collect(s, &named, e->text);

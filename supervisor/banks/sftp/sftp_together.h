@@ -44,6 +44,7 @@ struct sftp_end {
     /* What is wanted. */
     uint32_t permissions;          /* Set whatever the server's umask; 0: as they are. */
     bool is_flushed;               /* fsync of the file. */
+    bool is_measured;              /* FSTAT before the close. */
     const char *path;              /* Looked at when it is closed; NULL: not. */
     const struct sftp_handle *dir; /* Flushed and closed, too; NULL: there is none. */
     /* What came of each; SFTP_OK where it was not wanted. */

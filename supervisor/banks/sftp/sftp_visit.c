@@ -54,6 +54,7 @@ void sftp_visit_say(struct sftp_visit *w, enum bank_answer a, enum sftp_status s
                     const char *where)
 {
     struct bank_request *r = w->request;
+    w->refusal = status;
     r->answer = status == SFTP_BROKEN ? BANK_DOUBT : a;
     if (status == SFTP_BROKEN) {
         (void)snprintf(r->text, sizeof r->text, "%s %.100s: %s", what, where, w->s->text);
@@ -72,11 +73,12 @@ const char *sftp_visit_dir(const struct sftp_visit *w, enum bank_place place)
 
 void sftp_visit_path(const struct sftp_visit *w, enum bank_place place, const char *name, char *out)
 {
-    (void)snprintf(out, SFTP_VISIT_PATH_SIZE, "%s/%s", sftp_visit_dir(w, place), name);
+    char stored[ONE_FOLDER_NAME_SIZE];
+    (void)snprintf(out, SFTP_VISIT_PATH_SIZE, "%s/%s", sftp_visit_dir(w, place),
+                   one_folder_name(w->request->endpoint, place, name, stored));
 }
 
-/* Is it enough that the server does what it can? */
-static bool is_best_enough(const struct sftp_visit *w)
+bool sftp_visit_is_best_effort(const struct sftp_visit *w)
 {
     return w->request->promise == BANK_CLASS_HOLD || w->request->op == BANK_WRITE;
 }
@@ -91,27 +93,29 @@ enum sftp_status sftp_visit_flush(struct sftp_visit *w, const char *dir)
 enum sftp_status sftp_visit_judge_flush(const struct sftp_visit *w, enum sftp_status status)
 {
     bool is_gone = status == SFTP_NO_SUCH_FILE || status == SFTP_BROKEN;
-    bool is_left = is_best_enough(w) || w->request->endpoint->dir_fsync == FLUSH_OFF;
+    bool is_left = sftp_visit_is_best_effort(w) || w->request->endpoint->dir_fsync == FLUSH_OFF;
     return is_left && !is_gone ? SFTP_OK : status;
 }
 
 enum sftp_status sftp_visit_flush_dir(struct sftp_visit *w, const char *dir)
 {
-    bool is_left = w->request->endpoint->dir_fsync == FLUSH_OFF;
+    bool is_left = w->request->endpoint->dir_fsync == FLUSH_OFF ||
+                   (sftp_visit_is_best_effort(w) && (w->s->extensions & SFTP_FSYNC) == 0);
     return is_left ? SFTP_OK : sftp_visit_judge_flush(w, sftp_visit_flush(w, dir));
 }
 
 bool sftp_visit_flushes_files(const struct sftp_visit *w)
 {
     bool is_offered = (w->s->extensions & SFTP_FSYNC) != 0;
-    return w->request->endpoint->fsync != FLUSH_OFF && (is_offered || !is_best_enough(w));
+    return w->request->endpoint->fsync != FLUSH_OFF && (is_offered || !sftp_visit_is_best_effort(w));
 }
 
 enum sftp_status sftp_visit_rename(struct sftp_visit *w, const char *from, const char *to)
 {
     bool is_offered = (w->s->extensions & SFTP_POSIX_RENAME) != 0;
     bool is_plain = !is_offered || w->request->endpoint->rename == RENAME_V3;
-    return is_plain && is_best_enough(w) ? sftp_rename(w->s, from, to) : sftp_posix_rename(w->s, from, to);
+    return is_plain && sftp_visit_is_best_effort(w) ? sftp_rename(w->s, from, to)
+                                                    : sftp_posix_rename(w->s, from, to);
 }
 
 bool sftp_visit_is_dir_there(struct sftp_visit *w, const char *key, const char *dir)

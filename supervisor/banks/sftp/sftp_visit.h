@@ -3,11 +3,12 @@
 #define SUPERVISOR_BANKS_SFTP_SFTP_VISIT_H
 
 #include "shard/ports/bank.h"
+#include "supervisor/banks/common/one_folder.h"
 #include "supervisor/banks/sftp/sftp_together.h"
 
 #define SFTP_VISIT_PATH_SIZE (SFTP_PATH_SIZE_MAX + 1)
 
-CHECK_STATIC(PATH_SIZE_MAX + 1 + BANK_NAME_SIZE <= SFTP_PATH_SIZE_MAX,
+CHECK_STATIC(PATH_SIZE_MAX + 1 + ONE_FOLDER_NAME_SIZE <= SFTP_PATH_SIZE_MAX,
              "SFTP_PATH_SIZE_MAX must fit a directory and a file name");
 
 struct sftp_visit {
@@ -15,7 +16,8 @@ struct sftp_visit {
     struct sftp *s;
     char staging[PATH_SIZE_MAX + 1];
     char drop[PATH_SIZE_MAX + 1];
-    unsigned seen_count; /* LIST: names, whether they match or not. */
+    unsigned seen_count;      /* LIST: names, whether they match or not. */
+    enum sftp_status refusal; /* The last one that sftp_visit_say() reported. */
 };
 
 void sftp_visit_answer(struct bank_request *r, enum bank_answer a, const char *text);
@@ -40,12 +42,15 @@ enum sftp_status sftp_visit_flush(struct sftp_visit *w, const char *dir);
 /* The same as the sender needs it: with class hold what can't be flushed is not. */
 enum sftp_status sftp_visit_flush_dir(struct sftp_visit *w, const char *dir);
 enum sftp_status sftp_visit_judge_flush(const struct sftp_visit *w, enum sftp_status status);
+/* Return true below class full, where the request relies on no flush and no atomic rename. */
+bool sftp_visit_is_best_effort(const struct sftp_visit *w);
 bool sftp_visit_flushes_files(const struct sftp_visit *w);
 /* By the best rename that the server has; only an atomic one where the sender relies on it. */
 enum sftp_status sftp_visit_rename(struct sftp_visit *w, const char *from, const char *to);
 
-/* BANK_CREATE with BANK_WRITE, and BANK_PROBE; both answer the request. */
+/* BANK_CREATE with BANK_WRITE, and BANK_PROBE; both answer the request. The probe executes its
+ * test upload with upload_step. */
 void sftp_visit_create(struct sftp_visit *w);
-void sftp_visit_probe(struct sftp_visit *w);
+void sftp_visit_probe(struct sftp_visit *w, void (*upload_step)(struct sftp_visit *w));
 
 #endif

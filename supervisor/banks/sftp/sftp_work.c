@@ -124,12 +124,28 @@ static void do_remove(struct sftp_visit *w)
     }
 }
 
+static void upload_step(struct sftp_visit *w)
+{
+    struct bank_request *r = w->request;
+    if (r->op == BANK_STAT) {
+        look_at(w, r->place, r->name);
+    } else if (r->op == BANK_RENAME) {
+        do_rename(w);
+    } else if (r->op == BANK_SYNC) {
+        do_sync(w);
+    } else if (r->op == BANK_REMOVE) {
+        do_remove(w);
+    } else {
+        sftp_visit_create(w);
+    }
+}
+
 static void list_take(void *arg, struct span name, bool is_dir)
 {
     struct sftp_visit *w = arg;
     w->request->is_cut = ++w->seen_count > BANK_VISITS_MAX;
     if (!is_dir) {
-        bank_list_add(w->request, name);
+        one_folder_list_add(w->request, name);
     }
 }
 
@@ -215,22 +231,14 @@ void sftp_work(struct bank_request *r, struct sftp *s)
     switch (r->op) {
     case BANK_CREATE:
     case BANK_WRITE:
-        sftp_visit_create(&w);
-        break;
     case BANK_STAT:
-        look_at(&w, r->place, r->name);
-        break;
     case BANK_RENAME:
-        do_rename(&w);
-        break;
     case BANK_SYNC:
-        do_sync(&w);
-        break;
     case BANK_REMOVE:
-        do_remove(&w);
+        upload_step(&w);
         break;
     case BANK_PROBE:
-        sftp_visit_probe(&w);
+        sftp_visit_probe(&w, upload_step);
         break;
     case BANK_LIST:
         do_list(&w);

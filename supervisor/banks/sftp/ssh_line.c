@@ -192,7 +192,7 @@ static size_t line_read(void *impl, void *p, size_t n)
         if (got > 0) {
             return (size_t)got;
         }
-        if (got < 0 || ssh_channel_is_eof(l->channel) || !ssh_line_wait(l)) {
+        if ((got < 0 && got != SSH_AGAIN) || ssh_channel_is_eof(l->channel) || !ssh_line_wait(l)) {
             line_failed(l);
             return 0;
         }

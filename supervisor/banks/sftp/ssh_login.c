@@ -10,6 +10,7 @@
 #include "proto/base/logger.h"
 #include "supervisor/banks/common/secret.h"
 #include "supervisor/banks/common/tcp_connect.h"
+#include "supervisor/banks/sftp/ssh_pkcs8.h"
 
 #define PROMPT_ROUNDS 8 /* Questions of one keyboard-interactive login; servers ask one or two. */
 
@@ -211,6 +212,17 @@ void ssh_login_show_server(const struct ssh_login *g, struct bytes *out)
 
 /* --- Logging in ------------------------------------------------------------------------- */
 
+/* libssh reads PKCS #8 only if it was built with OpenSSL. */
+static bool key_import(const char *text, const char *passphrase, ssh_key *key)
+{
+    struct secret converted = {.text = NULL};
+    bool ok = ssh_pkcs8_convert(text, passphrase, &converted)
+                  ? ssh_pki_import_privkey_base64(converted.text, NULL, NULL, NULL, key) == SSH_OK
+                  : ssh_pki_import_privkey_base64(text, passphrase, NULL, NULL, key) == SSH_OK;
+    secret_release(&converted);
+    return ok;
+}
+
 /* false with why: the secret can't be used. */
 static bool key_read(const struct ssh_login *g, const struct auth_settings *a, ssh_key *key)
 {
@@ -222,13 +234,13 @@ static bool key_read(const struct ssh_login *g, const struct auth_settings *a, s
               (a->passphrase.n == 0 ||
                secret_read(g->node->secrets_dir, a->passphrase, &passphrase, g->why, g->why_size));
     if (ok) {
-        ok = ssh_pki_import_privkey_base64(text.text, passphrase.text, NULL, NULL, key) == SSH_OK;
+        ok = key_import(text.text, passphrase.text, key);
         if (!ok) {
-            (void)snprintf(
-                g->why, g->why_size,
-                "cannot read secret %.*s in secrets_dir as a private key%s. Use OpenSSH or PEM format",
-                (int)a->secret.n, (const char *)a->secret.p,
-                a->passphrase.n > 0 ? " with that passphrase" : " without a passphrase");
+            (void)snprintf(g->why, g->why_size,
+                           "cannot read secret %.*s in secrets_dir as a private key%s. Use an RSA, ECDSA or "
+                           "Ed25519 key in OpenSSH, PKCS #8 or traditional PEM format",
+                           (int)a->secret.n, (const char *)a->secret.p,
+                           a->passphrase.n > 0 ? " with that passphrase" : " without a passphrase");
         }
     }
     secret_release(&text);

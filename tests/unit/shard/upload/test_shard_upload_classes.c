@@ -306,6 +306,76 @@ static void test_on_doubt_resend(void **state)
     }
 }
 
+/* The limit holds across leaders, of which each has time for one resend. */
+static void test_resends_are_capped(void **state)
+{
+    (void)state;
+    static const struct {
+        enum bank_class promise;
+        enum bank_op op;
+        uint64_t term_ms;
+    } rows[] = {{BANK_CLASS_HOLD, BANK_RENAME, HOUR_MS},
+                {BANK_CLASS_DIRECT, BANK_WRITE, HOUR_MS},
+                {BANK_CLASS_HOLD, BANK_RENAME, 90 * SECOND_MS},
+                {BANK_CLASS_DIRECT, BANK_WRITE, 90 * SECOND_MS}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct world *w = world_promising(rows[i].promise);
+        w->settings->endpoint.on_doubt = ON_DOUBT_RESEND;
+        world_apply_settings(w, 2);
+        lost_op = rows[i].op;
+        lost_left = 100;
+        w->on_request = lose;
+        for (int term = 0; term < UPLOAD_RESENDS_MAX + 2; term++) {
+            struct world_leader *l = world_elect(w);
+            world_run(w, rows[i].term_ms);
+            world_kill(l);
+        }
+        assert_int_equal(100 - lost_left, 1 + UPLOAD_RESENDS_MAX);
+        assert_int_equal(world_file_state(w, 1), FILE_HOLD);
+        assert_reason(w, "the file was sent 4 times");
+        world_free(w);
+    }
+}
+
+static void test_a_write_only_drop_box(void **state)
+{
+    (void)state;
+    for (unsigned is_lost = 0; is_lost < 2; is_lost++) {
+        size_t others;
+        struct world *w = world_promising(BANK_CLASS_DIRECT);
+        w->settings->endpoint.rename = RENAME_NONE;
+        w->settings->endpoint.write_only = true;
+        world_apply_settings(w, 2);
+        lost_op = BANK_WRITE;
+        lost_left = is_lost;
+        w->on_request = lose;
+        (void)world_elect(w);
+        world_run(w, 25 * HOUR_MS);
+        assert_int_equal(world_file_state(w, 1), is_lost ? FILE_HOLD : FILE_UPLOADED);
+        assert_int_equal(world_delivered(w, 1, &others), 1 - is_lost);
+        bytes_append(&w->trace, "", 1);
+        assert_null(strstr((char *)w->trace.p, "stat"));
+        world_free(w);
+    }
+}
+
+/* An endpoint that never failed a probe is not announced as usable again. */
+static void test_no_recovery_without_a_failure(void **state)
+{
+    (void)state;
+    struct world *w = world_new(1);
+    w->confirms_upto = 0;
+    struct world_leader *l = world_elect(w);
+    world_run(w, 2 * (uint64_t)CONFIRM_SLOW_MS);
+    assert_int_equal(world_events(w, "alert"), 1); /* The wait for a quorum. */
+    w->confirms_upto = UINT64_MAX;
+    duties_confirmed(&l->duties);
+    world_run(w, SECOND_MS);
+    assert_trace(w, "A:probe");
+    assert_int_equal(world_events(w, "alert"), 1);
+    world_free(w);
+}
+
 /* A person changes something between PUSHING and the push: the right is kept, not asked for anew. */
 static void test_settings_come_between(void **state)
 {
@@ -572,6 +642,9 @@ int main(void)
         cmocka_unit_test(test_next_leader),
         cmocka_unit_test(test_a_push_that_is_lost),
         cmocka_unit_test(test_on_doubt_resend),
+        cmocka_unit_test(test_resends_are_capped),
+        cmocka_unit_test(test_a_write_only_drop_box),
+        cmocka_unit_test(test_no_recovery_without_a_failure),
         cmocka_unit_test(test_settings_come_between),
         cmocka_unit_test(test_what_was_heard_is_said_again),
         cmocka_unit_test(test_a_server_that_is_replaced),

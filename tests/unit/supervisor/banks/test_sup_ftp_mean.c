@@ -33,12 +33,17 @@ enum trick {
     LISTS_FOR_EVER,  /* The name comes behind more others than anybody reads. */
     NAMES_A_DEAD_PORT,
     STOPS_READING,
-    GOES_DOWN, /* "421" to what it is asked. */
+    GOES_DOWN,    /* "421" to what it is asked. */
+    DIES_STORING, /* It has the whole file, and the connection ends before it says so. */
+    KEEPS_DATA_OPEN,
+    REFUSES_EMPTY, /* "550" to NLST, and LIST shows no file. */
+    REFUSES_NAMES, /* "550" to NLST, but LIST shows a file. */
 };
 
 struct server {
     enum trick trick;
     int fd, data; /* Listening. */
+    int kept;     /* A data connection that is left open, or -1. */
     uint16_t port;
     pthread_t thread;
     size_t size_bytes; /* Of the one file that it has; SIZE_MAX: none. */
@@ -90,11 +95,35 @@ static void take_file(struct server *s, FILE *control)
         while (read(fileno(control), block, 1) > 0) { /* Until the other side gives up. */
         }
     }
-    (void)shutdown(fd, SHUT_WR);
-    while (read(fd, block, sizeof block) > 0) { /* What was cut off goes nowhere. */
+    if (s->trick == KEEPS_DATA_OPEN) {
+        s->kept = fd;
+    } else {
+        (void)shutdown(fd, SHUT_WR);
+        while (read(fd, block, sizeof block) > 0) { /* What was cut off goes nowhere. */
+        }
+        (void)close(fd);
+    }
+    if (s->trick != DIES_STORING) {
+        (void)fprintf(control, "226 Transfer complete\r\n");
+    }
+}
+
+static void list(const struct server *s, FILE *control, bool names_only)
+{
+    int fd = accept(s->data, NULL, NULL);
+    bool is_refused = names_only && (s->trick == REFUSES_EMPTY || s->trick == REFUSES_NAMES);
+    (void)fprintf(control, is_refused ? "550 No files found.\r\n" : "150 Here\r\n");
+    if (!names_only) {
+        (void)dprintf(fd, "total 4\r\ndrwxr-xr-x 2 bank bank 4096 Jan 1 00:00 old\r\n%s",
+                      s->trick == REFUSES_NAMES ? "-rw-r--r-- 1 bank bank 10 Jan 1 00:00 T\r\n" : "");
+    } else if (!is_refused) {
+        list_names(s, fd);
     }
     (void)close(fd);
-    (void)fprintf(control, "226 Transfer complete\r\n");
+    (void)close(s->data);
+    if (!is_refused) {
+        (void)fprintf(control, "226 All\r\n");
+    }
 }
 
 /* false: the connection ends. */
@@ -121,13 +150,9 @@ static bool answer(struct server *s, FILE *control, const char *line)
     } else if (strncmp(line, "STOR", 4) == 0) {
         take_file(s, control);
         (void)close(s->data);
-    } else if (strncmp(line, "NLST", 4) == 0) {
-        int fd = accept(s->data, NULL, NULL);
-        (void)fprintf(control, "150 Here\r\n");
-        list_names(s, fd);
-        (void)close(fd);
-        (void)close(s->data);
-        (void)fprintf(control, "226 All\r\n");
+        return s->trick != DIES_STORING;
+    } else if (strncmp(line, "NLST", 4) == 0 || strncmp(line, "LIST", 4) == 0) {
+        list(s, control, line[0] == 'N');
     } else if (strncmp(line, "SIZE", 4) == 0 && s->size_bytes == SIZE_MAX) {
         (void)fprintf(control, "550 No\r\n");
     } else if (strncmp(line, "SIZE", 4) == 0) {
@@ -186,7 +211,7 @@ static void rig_make(struct rig *r, enum trick trick)
     (void)fputs("open-sesame", f);
     (void)fclose(f);
     assert_int_equal(chmod(path, 0600), 0);
-    r->server = (struct server){.trick = trick, .size_bytes = SIZE_MAX};
+    r->server = (struct server){.trick = trick, .kept = -1, .size_bytes = SIZE_MAX};
     r->server.fd = listen_anywhere(&r->server.port);
     assert_int_equal(pthread_create(&r->server.thread, NULL, serve, &r->server), 0);
     r->endpoint = (struct endpoint_settings){.kind = ENDPOINT_FTP,
@@ -210,6 +235,9 @@ static void rig_release(struct rig *r)
     (void)shutdown(r->server.fd, SHUT_RDWR);
     assert_int_equal(pthread_join(r->server.thread, NULL), 0);
     (void)close(r->server.fd);
+    if (r->server.kept >= 0) {
+        (void)close(r->server.kept);
+    }
     test_dir_remove(&r->dir);
 }
 
@@ -237,6 +265,9 @@ static void test_tricks(void **state)
         {"a file that nobody reads", STOPS_READING, BANK_CREATE, BANK_DOUBT,
          "no response within request_timeout"},
         {"a server that goes down", GOES_DOWN, BANK_STAT, BANK_DOUBT, "421 Going down"},
+        {"an empty directory", REFUSES_EMPTY, BANK_STAT, BANK_ABSENT, ""},
+        {"nothing to fetch", REFUSES_EMPTY, BANK_LIST, BANK_OK, ""},
+        {"a refusal alone is not emptiness", REFUSES_NAMES, BANK_STAT, BANK_FAILED, "cannot list /staging"},
     };
     static const uint8_t data[3000000];
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -261,10 +292,42 @@ static void test_tricks(void **state)
     }
 }
 
+static void test_only_a_short_file_is_removed_from_drop_dir(void **state)
+{
+    (void)state;
+    static const uint8_t data[950];
+    static const struct {
+        enum trick trick;
+        enum bank_answer answer;
+        size_t size_bytes; /* That the server is left with. */
+    } rows[] = {{CUTS_DATA, BANK_DOUBT, SIZE_MAX},
+                {DIES_STORING, BANK_DOUBT, sizeof data},
+                {ADDS_LINE_ENDS, BANK_DOUBT, sizeof data},
+                {KEEPS_DATA_OPEN, BANK_OK, sizeof data}};
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct rig r;
+        rig_make(&r, rows[i].trick);
+        r.endpoint.ftp.request_timeout_ms = 60000;
+        uint64_t begun_ms = tcp_now_ms();
+        struct bank_request q = {.op = BANK_WRITE,
+                                 .endpoint = &r.endpoint,
+                                 .place = BANK_DROP,
+                                 .name = "F",
+                                 .not_after_ms = begun_ms + 600000,
+                                 .data = span_of(data, sizeof data)};
+        ftp_execute(&q, &r.session, &r.node);
+        rig_release(&r);
+        assert_int_equal(q.answer, rows[i].answer);
+        assert_int_equal(r.server.size_bytes, rows[i].size_bytes);
+        assert_in_range(tcp_now_ms() - begun_ms, 0, 30000);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tricks),
+        cmocka_unit_test(test_only_a_short_file_is_removed_from_drop_dir),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -540,9 +540,11 @@ static void test_two_step_rename_is_found(void **state)
     place_make(&p);
     server_start(&s);
     fault_set_bugs("v3-rename");
-    assert_text(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe"), BANK_FAILED, "cannot rename a file in");
+    struct bank_request r = asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe");
+    assert_text(r, BANK_OK, "does not move a file in one step");
+    assert_int_equal(r.found, BANK_CLASS_HOLD);
     fault_set_bugs("");
-    assert_int_equal(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe").answer, BANK_OK);
+    assert_int_equal(asked(&s, &p, BANK_PROBE, BANK_STAGING, "probe").found, BANK_CLASS_FULL);
     server_end(&s);
     test_dir_remove(&p.dir);
 }

@@ -98,6 +98,42 @@ static void sftp_waits_for_its_level(void **state)
     catalog_rig_free(r);
 }
 
+#define SERVER "kind: ftp, host: 127.0.0.1, user: u, password: p, "
+#define ONE_FOLDER SERVER "drop_dir: /in, staging_dir: /in"
+
+static void drop_boxes_wait_for_their_level(void **state)
+{
+    static const struct {
+        const char *yaml;
+        const char *refusals[2]; /* At levels 2 and 3; NULL: accepted. */
+    } rows[] = {
+        {"endpoints:\n  a: {" SERVER "drop_dir: /in, staging_dir: /st, rename: none, write_only: true}\n",
+         {"write_only needs format version 3", NULL}},
+        {"endpoints:\n  a: {" ONE_FOLDER ", temp_suffix: .tmp}\n", {"must not be the drop_dir", NULL}},
+        {"endpoints:\n  a: {" ONE_FOLDER "}\n", {"must not be the drop_dir", "set temp_suffix"}},
+        {"endpoints:\n  a: {" ONE_FOLDER ", temp_suffix: .tmp}\n  b: {" ONE_FOLDER ", temp_suffix: .tmp}\n",
+         {"must not be the drop_dir", NULL}},
+        {"endpoints:\n  a: {" ONE_FOLDER ", temp_suffix: .tmp}\n  b: {" ONE_FOLDER ", temp_suffix: .new}\n",
+         {"must not be the drop_dir", "share a folder"}},
+        {"endpoints:\n  a: {" ONE_FOLDER ", temp_suffix: .tmp}\n  b: {" SERVER
+         "drop_dir: /b, staging_dir: /in}\n",
+         {"must not be the drop_dir", "share a folder"}},
+    };
+    struct catalog_rig *r = catalog_rig_new(3);
+    (void)state;
+    for (r->level = 1; r->level < LEVEL_DROP_BOXES;) {
+        assert_int_equal(apply_one(r, level_change(r, r->level + 1, level_program(r->level + 1))), SG_OK);
+        r->level++;
+        for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+            struct catalog_plan plan;
+            const char *refusal = rows[i].refusals[r->level - 2];
+            assert_int_equal(catalog_rig_plan(r, rows[i].yaml, &plan), refusal == NULL ? SG_OK : SG_INVALID);
+            assert_true(refusal == NULL || strstr(r->why, refusal) != NULL);
+        }
+    }
+    catalog_rig_free(r);
+}
+
 static void stops_at_a_level_to_come(void **state)
 {
     struct catalog_rig *r = catalog_rig_new(3);
@@ -117,6 +153,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_level_moves_by_the_log_and_never_back),
         cmocka_unit_test(sftp_waits_for_its_level),
+        cmocka_unit_test(drop_boxes_wait_for_their_level),
         cmocka_unit_test(stops_at_a_level_to_come),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
