@@ -148,6 +148,13 @@
 /* A NACHA file can be cancelled before it has come. */
 #define LEVEL_CANCEL_AHEAD 2u
 
+/* The log records an inbound file before it is opened, and keeps the content of one that vanished incomplete. Batches
+ * without a file header are read. */
+#define LEVEL_READ_ONCE 3u
+
+/* The bank's signature can be required, legacy OpenPGP keys can be allowed, and an encrypted file carries its name. */
+#define LEVEL_SIGNED_BY 3u
+
 /* What comes back is matched to payments. */
 #define LEVEL_RETURNS 2u
 

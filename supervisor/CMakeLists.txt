@@ -6,7 +6,7 @@ set(verbs_link PkgConfig::JANSSON)
 set(config_link PkgConfig::YAML PkgConfig::JANSSON)
 set(net_link PkgConfig::LIBUV PkgConfig::GNUTLS Threads::Threads)
 set(daemon_link nng::nng PkgConfig::LIBUV PkgConfig::JANSSON Threads::Threads)
-set(banks_link PkgConfig::LIBSSH PkgConfig::GNUTLS PkgConfig::CURL PkgConfig::RNP PkgConfig::ZLIB Threads::Threads)
+set(banks_link PkgConfig::LIBSSH PkgConfig::GNUTLS PkgConfig::CURL PkgConfig::RNP PkgConfig::ZLIB PkgConfig::LIBZIP Threads::Threads)
 set(http_link PkgConfig::JANSSON PkgConfig::MICROHTTPD Threads::Threads)
 set(webhooks_link PkgConfig::JANSSON PkgConfig::CURL Threads::Threads)
 set(achgateway_link PkgConfig::JANSSON)
@@ -61,7 +61,7 @@ endforeach()
 shardgate_layer(supervisor
     OBJECTS ${parts}
     LINK shard storage proto nng::nng PkgConfig::LIBUV PkgConfig::YAML
-         PkgConfig::JANSSON PkgConfig::LIBSSH PkgConfig::CURL PkgConfig::RNP PkgConfig::ZLIB PkgConfig::MICROHTTPD PkgConfig::GNUTLS Threads::Threads)
+         PkgConfig::JANSSON PkgConfig::LIBSSH PkgConfig::CURL PkgConfig::RNP PkgConfig::ZLIB PkgConfig::LIBZIP PkgConfig::MICROHTTPD PkgConfig::GNUTLS Threads::Threads)
 
 # Public headers are included as "shardgate/name.h", by us as by our users.
 foreach(part ${parts} supervisor)

@@ -110,7 +110,7 @@ foreach(script IN LISTS cluster_scripts)
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir}")
 endforeach()
 # These judge no times and flush little: they run one after the other beside the others, on ports of their own.
-foreach(name verbs grammar documents build inbound inbound_once bank_answers holds keys access gpg names text installed limits servers)
+foreach(name verbs grammar documents build inbound inbound_once inbound_mailbox bank_answers holds keys access gpg names text installed limits servers)
     set_tests_properties(cluster_${name} PROPERTIES RESOURCE_LOCK cluster_beside COST 100
         ENVIRONMENT "SHARDGATE_BIN_DIR=${cluster_bin_dir};SHARDGATE_FIRST_PORT=10000")
 endforeach()

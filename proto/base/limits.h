@@ -639,7 +639,10 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define INBOUND_STILL_MS 5000                /* A file that did not change for so long is read. */
 #define INBOUND_WAIT_MS (15ull * 60000)      /* One that is empty, or ends in the middle, is told of then. */
 #define INBOUND_GIVE_UP_MS 3600000           /* And one of which only a part came. */
-#define INBOUND_NAME_SIZE_MAX 191            /* Of a file at the bank. */
+#define INBOUND_OPEN_MS 60000 /* A file that was read stays open this long at most, waiting for its commit. */
+#define INBOUND_REFUSALS 3    /* An entry or directory that the bank refuses so often in a row is reported. */
+#define INBOUND_DOUBTS 3      /* A poll ends when so many requests in a row got no answer. */
+#define INBOUND_NAME_SIZE_MAX 191 /* Of a file at the bank. */
 #define INCOMING_MAX_CENTS \
     (AMOUNT_MAX_CENTS * (long long)(INBOUND_SIZE_MAX_BYTES / 40)) /* In one inbound file. */
 #define RETURNS_ITEMS 500           /* Entries of such a file, applied by one command, at most; */

@@ -46,6 +46,8 @@ enum final_policy { FINAL_EXISTS_HOLD, FINAL_EXISTS_OVERWRITE, FINAL_EXISTS_POLI
  * was sent. REQUIRE is for files only. */
 enum flush_kind { FLUSH_AUTO, FLUSH_REQUIRE, FLUSH_OFF, FLUSH_KINDS };
 
+enum gpg_cipher { GPG_AES256, GPG_AES128, GPG_3DES, GPG_CAST5 };
+
 /* One way to log in. Names of files in each node's secrets_dir: what is in them is
  * never replicated. */
 enum auth_kind { AUTH_KEY = 1, AUTH_PASSWORD, AUTH_KEYBOARD };

@@ -481,6 +481,12 @@ const struct wire_message screening_settings_message = {
 
 static bool inbound_is_valid(const void *in)
 {
+    const struct inbound_settings *d = in;
+    for (size_t i = 0; i < d->signed_by_count; i++) {
+        if (!is_fingerprint(d->signed_by[i])) {
+            return false;
+        }
+    }
     return fields_are_text(&inbound_settings_message, in);
 }
 

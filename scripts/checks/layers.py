@@ -102,6 +102,7 @@ THIRD_PARTY = [
                 "supervisor/webhooks/http_line.c"], 3),
     ("rnp/*", ["supervisor/banks/common/gpg.c"], 1),
     ("zlib.h", ["supervisor/banks/common/unpack.c"], 1),
+    ("zip.h", ["supervisor/banks/common/unpack.c"], 1),
     ("yaml.h", ["supervisor/*.c"], 1),
     ("jansson.h", ["supervisor/*.[ch]", "tests/unit/supervisor/*.c", "tests/bench/*.[ch]"], None),
     ("sodium.h", ["proto/base/hash.c", "proto/base/keyring.c"], 2),

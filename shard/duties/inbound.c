@@ -19,27 +19,39 @@ void inbound_init(struct inbound *k, struct duty_env *env)
     k->timer.run = on_timer;
 }
 
+/* Forget the watched files, except opened ones whose directory is in s. s may be NULL. */
+static void reset_watches(struct inbound *k, const struct shard_settings *s)
+{
+    struct inbound_watch *all = (void *)k->watched.p;
+    size_t dirs_count = s != NULL ? s->inbound_count : 0;
+    size_t left = 0;
+    for (size_t i = 0; i < k->watched.n / sizeof *all; i++) {
+        all[i].dir = 0;
+        while (all[i].dir < dirs_count && errand_dir_sum(&s->inbound[all[i].dir]) != all[i].dir_sum) {
+            all[i].dir++;
+        }
+        if (all[i].is_opened && all[i].dir < dirs_count) {
+            all[left++] = all[i];
+        } else {
+            bytes_release(&all[i].kept);
+        }
+    }
+    k->watched.n = left * sizeof *all;
+}
+
 void inbound_stop(struct inbound *k)
 {
     loop_cancel(k->env->loop, &k->timer);
     if (k->errand != NULL && !k->errand->is_away) {
         errand_free(k->errand);
     }
+    reset_watches(k, NULL);
     bytes_release(&k->watched);
     mem_free(k->passes);
     *k = (struct inbound){.env = k->env, .timer = k->timer};
 }
 
 /* --- Is it still? --------------------------------------------------------------------------------- */
-
-/* The rows say what there is to be said of it. */
-static void forget_watched(struct inbound_errand *x)
-{
-    struct inbound_watch *w = errand_watch_of(x->owner, x->dir, errand_name(x));
-    if (w != NULL) {
-        w->name[0] = '\0';
-    }
-}
 
 static bool is_listed(const struct inbound_errand *x, const char *name)
 {
@@ -56,6 +68,21 @@ static bool is_in_page(const struct inbound_errand *x, const struct inbound_watc
            (!x->has_more || strcmp(w->name, x->names[x->names_count - 1].text) <= 0);
 }
 
+/* An opened file that the listing lacks is checked like the others, which finds that it has vanished. */
+static void add_opened(struct inbound_errand *x)
+{
+    const struct inbound_watch *all = (const void *)x->owner->watched.p;
+    for (size_t i = 0; i < x->owner->watched.n / sizeof *all; i++) {
+        if (!all[i].is_opened || !is_in_page(x, &all[i]) || is_listed(x, all[i].name)) {
+            continue;
+        }
+        x->names = mem_realloc(x->names, (x->names_count + 1) * sizeof *x->names);
+        memmove(x->names + 1, x->names, x->names_count++ * sizeof *x->names); /* The last name stays last. */
+        x->names[0].kind = BANK_ENTRY_FILE;
+        memcpy(x->names[0].text, all[i].name, sizeof all[i].name);
+    }
+}
+
 /* Those of this page that the bank has no more are forgotten. true: some may be still in a moment. */
 static bool watch_go_on(const struct inbound_errand *x)
 {
@@ -70,6 +97,8 @@ static bool watch_go_on(const struct inbound_errand *x)
             bool is_moving = is_here && errand_still_ms(x, &all[i]) < errand_wait_ms(x);
             is_soon = is_soon || is_moving;
             all[left++] = all[i];
+        } else {
+            bytes_release(&all[i].kept);
         }
     }
     k->watched.n = left * sizeof *all;
@@ -86,6 +115,13 @@ static void on_removed(void *owner, enum sg_err err, const struct command_result
     errand_next(k->errand);
 }
 
+static void note_removed(struct inbound_errand *x)
+{
+    struct command c = {.kind = COMMAND_INBOUND, .inbound.step = INBOUND_STEP_REMOVED};
+    c.inbound.number = x->number;
+    duty_propose(x->owner->env, &c, on_removed, x->owner);
+}
+
 static void taken_away(struct bank_request *r)
 {
     struct inbound_errand *x = CONTAINER_OF(r, struct inbound_errand, request);
@@ -96,10 +132,8 @@ static void taken_away(struct bank_request *r)
         x->is_name_taken = true;
         errand_send(x, BANK_RENAME, taken_away);
     } else if (r->answer == BANK_OK || r->answer == BANK_ABSENT) {
-        struct command c = {.kind = COMMAND_INBOUND, .inbound.step = INBOUND_STEP_REMOVED};
-        c.inbound.number = x->number;
         FAULT_POINT("inbound.removed");
-        duty_propose(x->owner->env, &c, on_removed, x->owner);
+        note_removed(x);
     } else {
         errand_refused(x, r);
     }
@@ -110,20 +144,48 @@ static bool is_to_go(const struct inbound_errand *x)
     return errand_dir(x)->deletes || errand_dir(x)->move_to.n > 0;
 }
 
-/* I-17: only when a majority has the rows that say so. */
-static void take_away(struct inbound_errand *x, uint64_t number)
+/* I-17: the bank's copy is touched only when a majority has the rows that say that it is stored. */
+static bool is_confirmed(struct inbound_errand *x)
 {
     struct duty_env *e = x->owner->env;
+    x->decided = x->decided == 0 ? e->applied(e->impl) : x->decided;
+    x->waits = e->confirm(e->impl, x->decided) < x->decided;
+    return !x->waits;
+}
+
+static void take_away(struct inbound_errand *x, uint64_t number)
+{
     if (!is_to_go(x)) {
         errand_next(x);
         return;
     }
     x->number = number;
-    x->decided = x->decided == 0 ? e->applied(e->impl) : x->decided;
-    x->waits = e->confirm(e->impl, x->decided) < x->decided;
-    if (!x->waits) {
+    if (is_confirmed(x)) {
         FAULT_POINT("inbound.before-remove");
         errand_send(x, errand_dir(x)->deletes ? BANK_REMOVE : BANK_RENAME, taken_away);
+    }
+}
+
+/* The file is stored, so a failed CLOSE loses nothing. */
+static void closed(struct bank_request *r)
+{
+    struct inbound_errand *x = CONTAINER_OF(r, struct inbound_errand, request);
+    if (errand_is_back(x)) {
+        errand_drop_file(x);
+        errand_look(x);
+    }
+}
+
+/* Close the file, which may remove it, and then see what is left at the bank. */
+static void close_file(struct inbound_errand *x)
+{
+    x->is_unstored = false;
+    errand_forget(x);
+    if (x->ticket == 0) {
+        errand_look(x);
+    } else if (is_confirmed(x)) {
+        FAULT_POINT("inbound.before-close");
+        errand_send(x, BANK_CLOSE, closed);
     }
 }
 
@@ -131,7 +193,7 @@ void inbound_confirmed(struct inbound *k)
 {
     if (k->errand != NULL && k->errand->waits) {
         k->errand->waits = false;
-        errand_look(k->errand); /* The bank may have written anew meanwhile. */
+        close_file(k->errand); /* The bank may have written anew meanwhile. */
     }
 }
 
@@ -154,27 +216,21 @@ static bool is_left_for_others(const struct duty_env *e, const struct inbound_ro
 static void judge(struct inbound_errand *x)
 {
     struct duty_env *e = x->owner->env;
-    struct arena a = ARENA_INIT;
-    struct duty_read r;
-    struct inbound_row row = {.number = 0};
-    enum sg_err err = duty_read_begin(&r, e->kv, e->routing_number.n);
-    if (err == SG_OK) {
-        err = state_inbound_named(&r.rows, errand_dir(x)->dir, span_str(errand_name(x)), &a, &row);
-        duty_read_end(&r);
-    }
+    struct inbound_row row;
+    enum sg_err err = errand_row(x, x->label, &row);
     bool is_known = err == SG_OK && row.removed_ms == 0 && row.size_bytes == x->size_bytes &&
-                    row.changed_ms == x->changed_ms && !is_half_way(&row);
+                    row.changed_ms == x->changed_ms && !is_half_way(&row) && !inbound_is_unread(&row.sha256);
     bool is_here = row.state != INBOUND_FETCHING && row.state != INBOUND_FAILED;
     /* Where the bank tells no times, today's file may have the size of yesterday's: it is read before it goes. */
     is_known = is_known && !(is_here && is_to_go(x) && x->changed_ms == 0 && !x->is_compared);
     bool is_early = row.state == INBOUND_FETCHING && FAULT_BUG("inbound-removed-early");
-    arena_release(&a);
+    x->is_reported = errand_is_report(x, &row);
+    x->is_new = !x->is_reported && (row.number == 0 || row.removed_ms != 0 || row.state == INBOUND_FAILED);
     x->as_it_is = row.as_it_is || row.state == INBOUND_FETCHING; /* That was decided as it was begun. */
     if (is_known) {
-        forget_watched(x);
+        errand_forget(x);
     }
     if (err != SG_OK && err != SG_NOTFOUND) {
-        duty_judge(e, err, kv_damage());
         errand_put_off(x, sg_err_text(err));
     } else if (!is_known) {
         x->as_it_is = false;
@@ -194,20 +250,42 @@ static void looked(struct bank_request *r)
     if (!errand_is_back(x)) {
         return;
     }
+    struct inbound_watch *w = errand_watch_of(x->owner, x->dir, errand_name(x));
+    bool is_gone = r->answer == BANK_ABSENT || r->is_entry_fault; /* Not all servers say "no such file". */
     if (r->answer == BANK_OK) {
+        x->doubts_count = 0;
         x->size_bytes = r->size_bytes;
         x->changed_ms = r->changed_ms > 0 ? r->changed_ms : 0; /* Some file systems know years before 1970. */
         judge(x);
-    } else if (r->answer == BANK_ABSENT) {
+    } else if (r->is_directory) {
+        errand_subdirectory(x);
+    } else if (r->answer == BANK_ABSENT && x->is_compared) {
+        note_removed(x);
+    } else if (is_gone && x->is_compared) {
         errand_next(x);
+    } else if (is_gone && w != NULL && w->is_opened) {
+        errand_vanished(x, w);
     } else {
-        errand_refused(x, r);
+        x->size_bytes = 0;
+        x->changed_ms = 0;
+        errand_unreadable(x, r);
     }
 }
 
 static void look_at_file(struct inbound_errand *x)
 {
-    errand_send(x, BANK_STAT, looked);
+    bank_name_label(span_str(errand_name(x)), x->label);
+    switch (x->names[x->at].kind) {
+    case BANK_ENTRY_FILE:
+        errand_send(x, BANK_STAT, looked);
+        break;
+    case BANK_ENTRY_DIRECTORY:
+        errand_subdirectory(x);
+        break;
+    case BANK_ENTRY_UNUSABLE:
+        errand_unusable(x);
+        break;
+    }
 }
 
 /* --- One directory -------------------------------------------------------------------------------------------- */
@@ -233,9 +311,10 @@ static void page_done(struct inbound_errand *x)
 
 static void next_file(struct inbound_errand *x)
 {
+    errand_drop_file(x);
     x->decided = 0;
-    x->from = 0;
-    x->as_it_is = x->has_begun = x->is_name_taken = x->is_compared = false;
+    x->flaw = NULL;
+    x->as_it_is = x->is_name_taken = x->is_compared = false;
     if (x->dir == INBOUND_BY_HAND) {
         errand_end(x, NULL, 0);
     } else if (++x->at < x->names_count) {
@@ -251,6 +330,7 @@ static void listed(struct bank_request *r)
     if (!errand_is_back(x)) {
         return;
     }
+    errand_note_listing(x, r);
     if (r->answer != BANK_OK) {
         errand_put_off(x, r->text[0] != '\0' ? r->text : bank_answer_name(r->answer));
         return;
@@ -266,6 +346,7 @@ static void listed(struct bank_request *r)
     x->names_count = r->names_count;
     r->names = NULL;
     r->names_count = 0;
+    add_opened(x);
     if (x->names_count == 0) {
         page_done(x);
     } else {
@@ -276,7 +357,7 @@ static void listed(struct bank_request *r)
 /* --- What is to be done ------------------------------------------------------------------------------------------- */
 
 static const struct errand_steps steps = {
-    .next = next_file, .look = look_at_file, .next_member = errand_take_member};
+    .next = next_file, .look = look_at_file, .next_member = errand_take_member, .stored = close_file};
 
 static struct inbound_errand *errand_new(struct inbound *k, size_t dir)
 {
@@ -328,7 +409,7 @@ static void look_at_rows(struct inbound *k)
                         row.dir.n == 0
                             ? "the file is incomplete. Load it again with 'shardgate inbound put ABA FILE'"
                             : "the download did not finish within an hour. It starts again automatically "
-                              "when the bank has the file available");
+                              "if the bank still has the file. Otherwise, ask the bank to provide it again");
         }
     }
     arena_release(&a);
@@ -346,7 +427,7 @@ void inbound_look(struct inbound *k)
         memset(k->due_ms, 0, sizeof k->due_ms);
         k->due_ms[INBOUND_BY_HAND] = e->has_inbound ? 0 : UINT64_MAX;
         memset(k->failures, 0, sizeof k->failures);
-        bytes_clear(&k->watched);
+        reset_watches(k, &e->settings->s.shard);
         mem_free(k->passes);
         k->passes = NULL;
     }

@@ -7,8 +7,10 @@
  * - A directory is listed in pages, an errand each. Other directories get their turn between two pages, and a line that
  *   breaks costs one page, so the last name of a large directory is reached.
  * - A file that may still be written is left alone: its size and its time must have been the same for
- *   INBOUND_STILL_MS. It is read twice, for its SHA-256 and for its bytes, and what is stored in the end must
- *   have that SHA-256: one that changed between two parts is no file.
+ *   INBOUND_STILL_MS.
+ * - Some mailboxes deliver a file only once. So a file is announced in the log, read in one pass, and closed only when a
+ *   majority has stored it. An incomplete file is not closed, and its bytes stay in memory in case it vanishes.
+ * - An entry that cannot be fetched gets a failed row, and delays no other.
  * - One that is empty, or ends in the middle, is waited for, and after INBOUND_WAIT_MS people are told.
  * - The bank's copy is touched only when a majority has the rows that say that the file is stored, and only if it
  *   still is that file. A bank that writes between the look and the delete is the one thing that no client can close:
@@ -36,6 +38,7 @@ struct inbound {
     uint64_t version;                    /* Of the settings that the following is about. By directory: */
     uint64_t due_ms[INBOUNDS_MAX + 1];   /* it is looked into next at this time of the loop's clock, */
     uint32_t failures[INBOUNDS_MAX + 1]; /* and so many looks in a row came to nothing. */
+    uint32_t unmatched[INBOUNDS_MAX];    /* Files that `match` excludes, as last logged. */
     struct inbound_pass *passes;         /* By directory, too; NULL until one has had a second page. */
     struct bytes watched;                /* struct inbound_watch: files that are not still yet. */
     bool is_full_told, is_cut_told;      /* People know: no room for more; more files than are looked at. */

@@ -8,6 +8,9 @@
 
 void errand_free(struct inbound_errand *x)
 {
+    if (x->ticket != 0) {
+        bank_abandon(x->owner->env->bank, x->ticket);
+    }
     duty_settings_unref(x->settings);
     bank_list_drop(&x->request);
     bytes_release(&x->request.content);
@@ -17,17 +20,24 @@ void errand_free(struct inbound_errand *x)
     mem_free(x);
 }
 
+void errand_send_request(struct inbound_errand *x)
+{
+    x->is_away = true;
+    x->owner->env->outstanding_count++;
+    bank_send(x->owner->env->bank, &x->request);
+}
+
 void errand_send(struct inbound_errand *x, enum bank_op op, void (*done)(struct bank_request *r))
 {
-    struct duty_env *e = x->owner->env;
     const struct inbound_settings *d = errand_dir(x);
     x->request = (struct bank_request){.op = op,
                                        .endpoint = &x->settings->s.endpoint,
                                        .place = BANK_INBOUND,
                                        .dir = d->dir,
                                        .after = span_str(x->pass.after.text),
-                                       .from = x->from,
-                                       .max_bytes = BANK_PART_MAX_BYTES,
+                                       .max_bytes = INBOUND_SIZE_MAX_BYTES,
+                                       .keeps_open = true,
+                                       .ticket = x->ticket,
                                        .done = done};
     if (op == BANK_LIST) {
         (void)span_cstr(d->match.n > 0 ? d->match : span_str("*"), x->request.name, sizeof x->request.name);
@@ -41,9 +51,7 @@ void errand_send(struct inbound_errand *x, enum bank_op op, void (*done)(struct 
         (void)snprintf(x->request.to_name, sizeof x->request.to_name,
                        x->is_name_taken ? "%.160s.%" PRIu64 : "%s", errand_name(x), x->number);
     }
-    x->is_away = true;
-    e->outstanding_count++;
-    bank_send(e->bank, &x->request);
+    errand_send_request(x);
 }
 
 bool errand_is_back(struct inbound_errand *x)
@@ -62,6 +70,7 @@ void errand_leave(struct inbound_errand *x, uint64_t next_ms)
 {
     struct inbound *k = x->owner;
     CHECK(k->errand == x);
+    errand_drop_file(x);
     k->due_ms[x->dir] = loop_now_ms(k->env->loop) + next_ms;
     k->errand = NULL;
     errand_free(x);
@@ -103,9 +112,9 @@ void errand_put_off(struct inbound_errand *x, const char *why)
 
 void errand_refused(struct inbound_errand *x, const struct bank_request *r)
 {
-    (void)snprintf(x->pass.why, sizeof x->pass.why, "%.60s: %.190s", errand_name(x),
+    (void)snprintf(x->pass.why, sizeof x->pass.why, "%.60s: %.190s", x->label,
                    r->text[0] != '\0' ? r->text : bank_answer_name(r->answer));
-    if (r->answer == BANK_FAILED || r->answer == BANK_EXISTS) {
+    if (r->answer != BANK_DOUBT || r->is_entry_fault || ++x->doubts_count < INBOUND_DOUBTS) {
         errand_next(x);
     } else {
         errand_put_off(x, x->pass.why);
@@ -118,25 +127,62 @@ static void on_failed(void *owner, enum sg_err err, const struct command_result 
     (void)result; /* Refused: it is no more as it was. */
     if (err != SG_OK) {
         errand_put_off(k->errand, sg_err_text(err));
-    } else {
-        errand_next(k->errand);
+        return;
     }
+    if (k->errand->dir != INBOUND_BY_HAND) {
+        errand_forget(k->errand);
+    }
+    errand_next(k->errand);
 }
 
-void errand_fail(struct inbound_errand *x, uint64_t number, const char *reason)
+static void fail(struct inbound_errand *x, uint64_t number, struct sha256 sha256, const char *reason)
 {
     struct command c = {.kind = COMMAND_INBOUND, .inbound.step = INBOUND_STEP_FAILED};
+    c.inbound.sha256 = sha256;
     c.inbound.number = number;
     c.inbound.reason = span_str(reason);
     if (number == 0) {
         const struct inbound_settings *d = errand_dir(x);
         c.inbound.dir = d->dir;
         c.inbound.kind = d->kind;
-        c.inbound.name = span_str(errand_name(x));
+        c.inbound.name = span_str(x->label);
         c.inbound.size_bytes = x->size_bytes;
         c.inbound.changed_ms = x->changed_ms;
     }
     duty_propose(x->owner->env, &c, on_failed, x->owner);
+}
+
+void errand_fail(struct inbound_errand *x, uint64_t number, const char *reason)
+{
+    fail(x, number, (struct sha256){{0}}, reason);
+}
+
+void errand_fail_unread(struct inbound_errand *x, const char *reason)
+{
+    fail(x, 0, inbound_unread(), reason);
+}
+
+enum sg_err errand_row(struct inbound_errand *x, const char *name, struct inbound_row *out)
+{
+    struct duty_env *e = x->owner->env;
+    struct arena a = ARENA_INIT;
+    struct duty_read r;
+    *out = (struct inbound_row){.number = 0};
+    enum sg_err err = duty_read_begin(&r, e->kv, e->routing_number.n);
+    if (err == SG_OK) {
+        err = state_inbound_named(&r.rows, errand_dir(x)->dir, span_str(name), &a, out);
+        duty_read_end(&r);
+    }
+    out->dir = out->name = out->reason = out->by = SPAN_NONE;
+    arena_release(&a);
+    duty_judge(e, err, kv_damage());
+    return err;
+}
+
+bool errand_is_report(const struct inbound_errand *x, const struct inbound_row *row)
+{
+    return row->state == INBOUND_FAILED && inbound_is_unread(&row->sha256) &&
+           row->size_bytes == x->size_bytes && row->changed_ms == x->changed_ms;
 }
 
 /* --- Files that may still be growing ----------------------------------------------- */
@@ -161,16 +207,55 @@ struct inbound_watch *errand_watched(struct inbound_errand *x)
     }
     if (w == NULL) {
         w = (void *)bytes_extend(&k->watched, sizeof *w);
-        *w = (struct inbound_watch){.dir = x->dir, .size_bytes = UINT64_MAX};
+        *w = (struct inbound_watch){
+            .dir = x->dir, .dir_sum = errand_dir_sum(errand_dir(x)), .size_bytes = UINT64_MAX};
         (void)snprintf(w->name, sizeof w->name, "%s", errand_name(x));
     }
     if (w->size_bytes != x->size_bytes || w->changed_ms != x->changed_ms) {
         w->size_bytes = x->size_bytes;
         w->changed_ms = x->changed_ms;
         w->since_ms = loop_now_ms(k->env->loop);
-        w->is_half = false;
+        w->is_half = w->is_opened = false;
+        w->refusals_count = 0;
+        bytes_release(&w->kept);
     }
     return w;
+}
+
+void errand_forget(struct inbound_errand *x)
+{
+    struct inbound_watch *w = errand_watch_of(x->owner, x->dir, errand_name(x));
+    if (w != NULL) {
+        w->name[0] = '\0';
+        bytes_release(&w->kept);
+    }
+}
+
+uint64_t errand_dir_sum(const struct inbound_settings *d)
+{
+    return checksum_of(d->dir, span_str("/"), d->match);
+}
+
+static size_t kept_bytes(const struct inbound *k)
+{
+    const struct inbound_watch *all = (const void *)k->watched.p;
+    size_t sum = 0;
+    for (size_t i = 0; i < k->watched.n / sizeof *all; i++) {
+        sum += all[i].kept.n;
+    }
+    return sum;
+}
+
+void errand_drop_file(struct inbound_errand *x)
+{
+    struct inbound_watch *w = x->is_unstored ? errand_watch_of(x->owner, x->dir, errand_name(x)) : NULL;
+    bank_abandon(x->owner->env->bank, x->ticket);
+    x->ticket = 0;
+    x->is_unstored = false;
+    if (w != NULL && kept_bytes(x->owner) - w->kept.n + x->part.n <= INBOUND_SIZE_MAX_BYTES) {
+        bytes_set(&w->kept, span_bytes(&x->part));
+    }
+    bytes_release(&x->part);
 }
 
 uint64_t errand_wait_ms(const struct inbound_errand *x)
@@ -184,11 +269,30 @@ uint64_t errand_still_ms(const struct inbound_errand *x, const struct inbound_wa
     return loop_now_ms(x->owner->env->loop) - w->since_ms;
 }
 
+const struct inbound_settings *errand_source(const struct inbound_errand *x, struct span dir,
+                                             struct span name)
+{
+    const struct shard_settings *s = &x->settings->s.shard;
+    const struct inbound_settings *best = NULL;
+    unsigned best_rank = 0;
+    for (size_t i = 0; i < s->inbound_count; i++) {
+        const struct inbound_settings *d = &s->inbound[i];
+        bool is_match = d->match.n == 0 || bank_name_matches(d->match, name, true);
+        unsigned rank =
+            (is_match ? 8u : 1u) + (d->signed_by_count > 0 ? 4u : 0u) + (d->decrypt.n > 0 ? 2u : 0u);
+        if (span_eq(d->dir, dir) && rank > best_rank) {
+            best = d;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
 bool errand_is_packed(const struct inbound_settings *d, struct span front)
 {
     const uint8_t *p = front.p;
-    if (front.n < 4) {
-        return false;
+    if (d->signed_by_count > 0 || front.n < 4) {
+        return d->signed_by_count > 0;
     }
     bool is_gzip = p[0] == 0x1f && p[1] == 0x8b;
     bool is_zip = memcmp(p, "PK\3\4", 4) == 0;

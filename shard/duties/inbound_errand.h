@@ -15,6 +15,10 @@ struct inbound_watch {
     int64_t changed_ms;
     uint64_t since_ms; /* That it is so, by the loop's clock. */
     bool is_half;      /* So it was read, and it ended in the middle. */
+    bool is_opened;    /* It was opened and is not stored, so it must not vanish unreported. */
+    uint32_t refusals_count;
+    uint64_t dir_sum;  /* errand_dir_sum(): finds its directory in new settings. */
+    struct bytes kept; /* What was read and is not stored. */
 };
 
 /* How far the pages of one directory have come. */
@@ -31,6 +35,7 @@ struct errand_steps {
     void (*next)(struct inbound_errand *x);
     void (*look)(struct inbound_errand *x);
     void (*next_member)(struct inbound_errand *x);
+    void (*stored)(struct inbound_errand *x);
 };
 
 struct inbound_errand {
@@ -46,20 +51,25 @@ struct inbound_errand {
     struct bank_name *names;  /* The bank's files in this page, */
     size_t names_count, at;   /* and the one at hand. */
     bool has_more;            /* Another page follows. */
+    uint32_t doubts_count;    /* Requests in a row that got no answer. */
 
     /* Of that one: */
+    char label[BANK_NAME_SIZE];           /* Its name in the rows. */
+    char subdirectory[PATH_SIZE_MAX + 1]; /* Its path, if it is a directory. */
     uint64_t size_bytes;
     int64_t changed_ms;
     uint64_t decided;   /* Index at which the rows said that it is stored; 0: not yet. */
     bool waits;         /* For a majority to have them. */
     bool is_name_taken; /* Where it goes another one has its name. */
     bool as_it_is;      /* A person wants it, whole or not. */
-    bool has_begun;     /* It is read for its bytes; else for its SHA-256. */
+    bool is_new;        /* No row stands for it, so it is announced before it is opened. */
+    bool is_reported;   /* A failed row says that it cannot be read. */
+    bool is_unstored;   /* part came from the bank and is not in the log yet. */
+    uint64_t ticket;    /* It is open at the bank; 0: it is not. */
+    const char *flaw;   /* Why it is stored as a failed file; NULL: it is not. */
     bool is_compared;   /* Just now the bank had what the rows say. */
-    struct sha256_part hashed;
     struct sha256 sha256;
-    struct bytes part; /* What was read last, */
-    uint64_t from;     /* and the bytes before it. */
+    struct bytes part; /* Its content. */
     bool is_ach;       /* It begins as an ACH file. */
     uint8_t tail[INBOUND_TAIL_BYTES];
     size_t tail_bytes;
@@ -76,7 +86,7 @@ struct inbound_errand {
     struct span rest;     /* and of that what is still to be taken. */
     char packed_name[INBOUND_NAME_SIZE_MAX + 1];
     enum inbound_kind kind;
-    struct span keys; /* Directory of secrets_dir, in the settings. */
+    const struct inbound_settings *source; /* The directory that it came from, or NULL. */
 };
 
 static inline const struct inbound_settings *errand_dir(const struct inbound_errand *x)
@@ -106,6 +116,12 @@ static inline void errand_next_member(struct inbound_errand *x)
     x->steps->next_member(x);
 }
 
+/* Continue once the log has the current file. */
+static inline void errand_stored(struct inbound_errand *x)
+{
+    x->steps->stored(x);
+}
+
 void errand_free(struct inbound_errand *x);
 /* Free x; its directory is due again in next_ms. */
 void errand_leave(struct inbound_errand *x, uint64_t next_ms);
@@ -113,9 +129,11 @@ void errand_leave(struct inbound_errand *x, uint64_t next_ms);
 void errand_end(struct inbound_errand *x, const char *why, uint64_t next_ms);
 /* A request about the file at hand, or (name NULL) the directory. */
 void errand_send(struct inbound_errand *x, enum bank_op op, void (*done)(struct bank_request *r));
+/* Send x->request as it is. */
+void errand_send_request(struct inbound_errand *x);
 /* Its answer came. false: nobody needs it any more, and x is gone. */
 MUST_USE bool errand_is_back(struct inbound_errand *x);
-/* The bank did not do what it was asked. Refused, it is passed over; in doubt, the directory is put off. */
+/* The bank did not do what it was asked. Continue with the next file, unless the server has stopped answering. */
 void errand_refused(struct inbound_errand *x, const struct bank_request *r);
 /* The log or the rows did not answer as they should: the directory is looked into again after a while, and after some
  * such tries people are told. x is gone. */
@@ -124,6 +142,16 @@ void errand_put_off(struct inbound_errand *x, const char *why);
 struct inbound_watch *errand_watch_of(struct inbound *k, size_t dir, const char *name);
 /* What this leader has seen of the file at hand; NULL: others come first. */
 struct inbound_watch *errand_watched(struct inbound_errand *x);
+/* Forget what was seen of the current file. */
+void errand_forget(struct inbound_errand *x);
+/* Return a checksum of the directory's path and pattern. */
+uint64_t errand_dir_sum(const struct inbound_settings *d);
+/* Let go of the current file without closing it. Content that is not stored moves to its watch. */
+void errand_drop_file(struct inbound_errand *x);
+/* Read the newest row of this name in the errand's directory, without its texts. SG_NOTFOUND, SG_CORRUPT, SG_IO. */
+MUST_USE enum sg_err errand_row(struct inbound_errand *x, const char *name, struct inbound_row *out);
+/* Return true if this row reports that the current file cannot be read. */
+bool errand_is_report(const struct inbound_errand *x, const struct inbound_row *row);
 /* So long a file must not have changed before it is read. */
 uint64_t errand_wait_ms(const struct inbound_errand *x);
 /* For how long the bank has changed nothing of it. */
@@ -132,11 +160,16 @@ uint64_t errand_still_ms(const struct inbound_errand *x, const struct inbound_wa
 void errand_watch(struct inbound_errand *x);
 /* The file is worth reading. */
 void errand_fetch(struct inbound_errand *x);
+/* The file was opened and is gone from the bank. Store what w has kept of it, or report the loss. */
+void errand_vanished(struct inbound_errand *x, struct inbound_watch *w);
 /* There is a row of it, of this number. Half fetched by another leader it is gone on with. */
 void errand_go_on(struct inbound_errand *x, uint64_t number);
 /* All pieces of x->number are in the log: are they what came? Then the file counts. */
 void errand_finish(struct inbound_errand *x);
-/* Does it look like one that is encrypted, or an archive, as its setting has it? */
+/* Return the entry of the settings that says how to open this file, or NULL. The strictest matching entry wins. */
+const struct inbound_settings *errand_source(const struct inbound_errand *x, struct span dir,
+                                             struct span name);
+/* Return true if the file must pass BANK_UNPACK: it is encrypted, is an archive, or needs a signature. */
 bool errand_is_packed(const struct inbound_settings *d, struct span front);
 /* This one is: what is in it is taken as files of their own. */
 void errand_unpack(struct inbound_errand *x, const struct inbound_row *packed);
@@ -144,4 +177,17 @@ void errand_unpack(struct inbound_errand *x, const struct inbound_row *packed);
 void errand_take_member(struct inbound_errand *x);
 /* What people should know of it, once: the file can't be taken. */
 void errand_fail(struct inbound_errand *x, uint64_t number, const char *reason);
+/* The same for a file that was not read. It is tried again at each poll. */
+void errand_fail_unread(struct inbound_errand *x, const char *reason);
+
+/* Entries that cannot be fetched (inbound_report.c). The first three continue with the next file. */
+
+/* The bank did not answer a STAT or READ with BANK_OK. Report the file if that keeps happening. */
+void errand_unreadable(struct inbound_errand *x, const struct bank_request *r);
+/* Report the current entry, whose name no request can carry. */
+void errand_unusable(struct inbound_errand *x);
+/* The current entry is a directory. Report it if it has files that nothing fetches. */
+void errand_subdirectory(struct inbound_errand *x);
+/* Report a directory that the bank refuses to list, or end that report. Log the files that `match` excludes. */
+void errand_note_listing(struct inbound_errand *x, const struct bank_request *r);
 #endif

@@ -6,8 +6,6 @@
 #include "proto/base/fault.h"
 #include "shard/duties/inbound_errand.h"
 
-CHECK_STATIC(BANK_PART_MAX_BYTES % INBOUND_PIECE_BYTES == 0, "a part is whole pieces");
-
 #define CONTROL_CHARS 55 /* Of a file control record, before the blanks at its end. */
 
 #define CHANGED \
@@ -25,10 +23,16 @@ enum sg_err inbound_pack(const struct duty_env *e, struct command *c, struct byt
     return err;
 }
 
+static void announce(struct inbound_errand *x);
+
 /* --- Whole? ---------------------------------------------------------------------------------------- */
 
 void errand_watch(struct inbound_errand *x)
 {
+    if (x->is_reported && x->size_bytes > 0 && errand_watch_of(x->owner, x->dir, errand_name(x)) == NULL) {
+        errand_fetch(x); /* It has not changed since it was reported. */
+        return;
+    }
     const struct inbound_watch *w = errand_watched(x);
     uint64_t still_ms = w != NULL ? errand_still_ms(x, w) : 0;
     bool is_late = still_ms >= INBOUND_WAIT_MS;
@@ -44,7 +48,7 @@ void errand_watch(struct inbound_errand *x)
                        x->size_bytes >> 20, INBOUND_SIZE_MAX_BYTES >> 20);
         errand_fail(x, 0, reason);
     } else if (x->size_bytes > 0 && (!w->is_half || is_late)) {
-        errand_fetch(x);
+        announce(x);
     } else if (x->size_bytes == 0 && is_late) {
         errand_fail(
             x, 0,
@@ -113,7 +117,7 @@ static void on_stored(void *owner, enum sg_err err, const struct command_result 
     } else if (k->errand->dir == INBOUND_BY_HAND) {
         errand_next(k->errand);
     } else {
-        errand_look(k->errand); /* What becomes of the bank's copy. */
+        errand_stored(k->errand);
     }
 }
 
@@ -151,6 +155,9 @@ static void compare_done(struct work *w)
     } else {
         struct command c = {.kind = COMMAND_INBOUND, .inbound.step = INBOUND_STEP_STORED};
         c.inbound.number = x->number;
+        if (x->flaw != NULL && x->owner->env->level >= LEVEL_READ_ONCE) {
+            c.inbound.reason = span_str(x->flaw);
+        }
         duty_propose(x->owner->env, &c, on_stored, x->owner);
     }
 }
@@ -164,8 +171,7 @@ void errand_finish(struct inbound_errand *x)
     loop_elsewhere(e->loop, WORKER_FILE, &x->work);
 }
 
-static void read_part(struct inbound_errand *x, uint64_t from);
-static void store_next(struct inbound_errand *x, bool is_fresh);
+static void store_next(struct inbound_errand *x);
 
 /* One that is lost lets none behind it in, and the next look goes on from what is there then. */
 static void on_piece(void *owner, enum sg_err err, const struct command_result *result)
@@ -182,10 +188,9 @@ static void on_piece(void *owner, enum sg_err err, const struct command_result *
         uint64_t left = x->size_bytes - x->stored_bytes;
         x->stored_bytes += left < INBOUND_PIECE_BYTES ? left : INBOUND_PIECE_BYTES;
     }
-    store_next(x, false);
+    store_next(x);
 }
 
-/* The next piece, which is in the part at hand. */
 static void store_piece(struct inbound_errand *x, size_t n)
 {
     struct duty_env *e = x->owner->env;
@@ -194,7 +199,7 @@ static void store_piece(struct inbound_errand *x, size_t n)
     c.inbound.number = x->number;
     c.inbound.sha256 = x->sha256;
     c.inbound.from = x->asked_bytes;
-    c.inbound.data = span_of(x->part.p + (x->asked_bytes - x->from), n);
+    c.inbound.data = span_of(x->part.p + x->asked_bytes, n);
     enum sg_err err = inbound_pack(e, &c, &packed);
     if (err == SG_OK) {
         x->pieces_count++;
@@ -206,30 +211,19 @@ static void store_piece(struct inbound_errand *x, size_t n)
     bytes_release(&packed);
 }
 
-/* is_fresh: the part at hand was read for the next piece. */
-static void store_next(struct inbound_errand *x, bool is_fresh)
+static void store_next(struct inbound_errand *x)
 {
-    bool is_there = true;
-    while (x->lost == NULL && is_there && x->pieces_count < INBOUND_PIECES_AT_ONCE &&
-           x->asked_bytes < x->size_bytes) {
+    while (x->lost == NULL && x->pieces_count < INBOUND_PIECES_AT_ONCE && x->asked_bytes < x->size_bytes) {
         uint64_t left = x->size_bytes - x->asked_bytes;
-        uint64_t n = left < INBOUND_PIECE_BYTES ? left : INBOUND_PIECE_BYTES;
-        is_there = x->asked_bytes >= x->from && x->asked_bytes + n <= x->from + x->part.n;
-        if (is_there) {
-            store_piece(x, (size_t)n);
-        }
+        store_piece(x, (size_t)(left < INBOUND_PIECE_BYTES ? left : INBOUND_PIECE_BYTES));
     }
     if (x->pieces_count > 0) {
         return;
     }
     if (x->lost != NULL) {
         errand_put_off(x, x->lost);
-    } else if (is_there) {
-        errand_finish(x);
-    } else if (is_fresh) {
-        errand_fail(x, x->number, CHANGED);
     } else {
-        read_part(x, x->stored_bytes);
+        errand_finish(x);
     }
 }
 
@@ -252,117 +246,191 @@ void errand_go_on(struct inbound_errand *x, uint64_t number)
         duty_judge(e, err, kv_damage());
         errand_put_off(x, sg_err_text(err));
     } else if (row.state == INBOUND_FETCHING) {
-        x->has_begun = true;
         x->stored_bytes = x->asked_bytes = row.stored_bytes;
-        store_next(x, false);
+        store_next(x);
     } else if (x->unpacked != 0) {
         errand_next_member(x);
     } else {
-        errand_look(x);
+        errand_stored(x);
     }
 }
 
-static void on_begun(void *owner, enum sg_err err, const struct command_result *result)
+/* Return true if the BEGIN was applied. Otherwise the errand has moved on. */
+static bool has_begun(struct inbound *k, enum sg_err err, const struct command_result *result)
 {
-    struct inbound *k = owner;
     char why[REASON_SIZE_MAX];
     if (err != SG_OK) {
         errand_put_off(k->errand, sg_err_text(err));
-    } else if (result->err == SG_OK) {
-        FAULT_POINT("inbound.begun");
-        k->env->has_inbound =
-            true; /* Settings that come now must not make it forget what is to be unpacked. */
-        k->is_full_told = false;
-        k->errand->is_compared = true;
-        errand_go_on(k->errand, result->file);
-    } else {
+        return false;
+    }
+    if (result->err != SG_OK) {
         if (!k->is_full_told) {
             k->is_full_told = true;
             duty_alert(k->env, 0, span_cstr(result->reason, why, sizeof why));
         }
         errand_next(k->errand);
+        return false;
+    }
+    k->env->has_inbound = true; /* Settings that come now must not make it forget what is to be unpacked. */
+    k->is_full_told = false;
+    return true;
+}
+
+static void on_begun(void *owner, enum sg_err err, const struct command_result *result)
+{
+    struct inbound *k = owner;
+    if (has_begun(k, err, result)) {
+        FAULT_POINT("inbound.begun");
+        k->errand->is_compared = true;
+        errand_go_on(k->errand, result->file);
     }
 }
 
-static void begin(struct inbound_errand *x)
+static void begin(struct inbound_errand *x, duty_done done)
 {
     const struct inbound_settings *d = errand_dir(x);
     struct command c = {.kind = COMMAND_INBOUND, .inbound.step = INBOUND_STEP_BEGIN};
-    x->sha256 = sha256_end(&x->hashed);
     c.inbound.dir = d->dir;
-    c.inbound.name = span_str(errand_name(x));
+    c.inbound.name = span_str(x->label);
     c.inbound.kind = d->kind;
     c.inbound.size_bytes = x->size_bytes;
     c.inbound.changed_ms = x->changed_ms;
     c.inbound.sha256 = x->sha256;
     c.inbound.is_packed = x->is_packed;
-    duty_propose(x->owner->env, &c, on_begun, x->owner);
+    duty_propose(x->owner->env, &c, done, x->owner);
+}
+
+static void hash_run(struct work *w)
+{
+    struct inbound_errand *x = CONTAINER_OF(w, struct inbound_errand, work);
+    x->sha256 = sha256_of(span_bytes(&x->part));
+}
+
+static void hash_done(struct work *w)
+{
+    struct inbound_errand *x = CONTAINER_OF(w, struct inbound_errand, work);
+    if (errand_is_back(x)) {
+        begin(x, on_begun);
+    }
+}
+
+/* Bring x->part into the log. */
+static void store(struct inbound_errand *x)
+{
+    struct duty_env *e = x->owner->env;
+    const struct inbound_settings *d = errand_dir(x);
+    const struct inbound_settings *source = errand_source(x, d->dir, span_str(x->label));
+    x->size_bytes = x->part.n;
+    x->is_packed = errand_is_packed(d, span_bytes(&x->part)) || source->signed_by_count > 0;
+    x->work = (struct work){.run = hash_run, .done = hash_done};
+    x->is_away = true;
+    e->outstanding_count++;
+    loop_elsewhere(e->loop, WORKER_FILE, &x->work);
 }
 
 /* --- Reading ------------------------------------------------------------------------------------------------ */
 
-/* Read to its end for its SHA-256. */
-static void hashed(struct inbound_errand *x)
+/* The bank may still be writing the file, so it is reported only after INBOUND_WAIT_MS. */
+static void wait_for_the_rest(struct inbound_errand *x)
 {
-    if (x->from + x->part.n != x->size_bytes) {
-        errand_next(x); /* It grows. */
-        return;
-    }
-    if (x->as_it_is || is_whole(x)) {
-        begin(x);
-        return;
-    }
+    char reason[REASON_SIZE_MAX];
     struct inbound_watch *w = errand_watched(x);
     if (w != NULL) {
         w->is_half = true; /* It is not read again at each look. */
     }
-    if (w != NULL && errand_still_ms(x, w) >= INBOUND_WAIT_MS) {
+    if (w == NULL || errand_still_ms(x, w) < INBOUND_WAIT_MS) {
+        x->pass.is_soon = true; /* Reading may have removed it, and only this leader has its bytes. */
+        errand_next(x);
+    } else if (x->part.n == x->size_bytes) {
         errand_fail(x, 0,
                     "the file ends without its file control record. Ask the bank for the rest, or process it "
                     "as it is with 'shardgate inbound retry ABA N'");
     } else {
-        errand_next(x);
+        (void)snprintf(reason, sizeof reason,
+                       "the server lists %" PRIu64 " bytes but sends %zu. Download the file manually, and "
+                       "load it with 'shardgate inbound put ABA FILE'",
+                       x->size_bytes, x->part.n);
+        errand_fail(x, 0, reason);
     }
 }
 
-static void part_read(struct bank_request *r)
+static void file_read(struct bank_request *r)
 {
     struct inbound_errand *x = CONTAINER_OF(r, struct inbound_errand, request);
+    x->ticket = r->answer == BANK_OK ? r->ticket : 0;
     if (!errand_is_back(x)) {
         return;
     }
     if (r->answer != BANK_OK) {
-        errand_refused(x, r);
+        errand_unreadable(x, r);
         return;
     }
+    FAULT_POINT("inbound.read");
     bytes_release(&x->part);
     x->part = r->content;
     r->content = BYTES_NONE;
-    if (x->has_begun) {
-        store_next(x, true);
-        return;
-    }
-    x->is_ach = x->from == 0 ? x->part.n >= 3 && memcmp(x->part.p, "101", 3) == 0 : x->is_ach;
-    x->is_packed = x->from == 0 ? errand_is_packed(errand_dir(x), span_bytes(&x->part)) : x->is_packed;
-    sha256_add(&x->hashed, span_bytes(&x->part));
+    x->is_unstored = true;
+    x->is_ach = x->part.n >= 3 && memcmp(x->part.p, "101", 3) == 0;
+    x->tail_bytes = 0;
     note_tail(x);
-    if (r->is_cut && x->from + x->part.n < x->size_bytes) {
-        read_part(x, x->from + x->part.n);
+    if (r->is_cut || x->part.n != x->size_bytes || !(x->as_it_is || is_whole(x))) {
+        wait_for_the_rest(x);
     } else {
-        hashed(x);
+        store(x);
     }
-}
-
-static void read_part(struct inbound_errand *x, uint64_t from)
-{
-    x->from = from;
-    errand_send(x, BANK_READ, part_read);
 }
 
 void errand_fetch(struct inbound_errand *x)
 {
-    x->has_begun = false;
-    x->hashed = sha256_begin();
-    x->tail_bytes = 0;
-    read_part(x, 0);
+    struct inbound_watch *w = errand_watched(x);
+    if (w != NULL) {
+        w->is_opened = true;
+    }
+    x->decided = 0;
+    errand_send(x, BANK_READ, file_read);
+}
+
+static void on_announced(void *owner, enum sg_err err, const struct command_result *result)
+{
+    struct inbound *k = owner;
+    if (has_begun(k, err, result)) {
+        errand_fetch(k->errand);
+    }
+}
+
+/* If this leader dies after it has opened the file, the next one finds the row and reports the loss. */
+static void announce(struct inbound_errand *x)
+{
+    struct inbound *k = x->owner;
+    if (!x->is_new || k->env->level < LEVEL_READ_ONCE || FAULT_BUG("inbound-unannounced")) {
+        errand_fetch(x);
+        return;
+    }
+    if (k->due_ms[INBOUND_BY_HAND] == UINT64_MAX) { /* The row fails if nothing follows it. */
+        k->due_ms[INBOUND_BY_HAND] = loop_now_ms(k->env->loop) + INBOUND_GIVE_UP_MS;
+    }
+    x->sha256 = inbound_unread();
+    x->is_packed = false;
+    begin(x, on_announced);
+}
+
+void errand_vanished(struct inbound_errand *x, struct inbound_watch *w)
+{
+    x->size_bytes = w->size_bytes;
+    x->changed_ms = w->changed_ms;
+    if (w->kept.n == 0) {
+        errand_fail_unread(x, "the file vanished from the bank's server before it could be stored. The bank "
+                              "may allow only one download. Ask it to provide the file again");
+        return;
+    }
+    if (w->is_half) {
+        x->flaw =
+            "the file was incomplete and has vanished from the bank's server. What arrived is stored. "
+            "Ask the bank for the whole file, or process this part with 'shardgate inbound retry ABA N'";
+    }
+    bytes_release(&x->part);
+    x->part = w->kept;
+    w->kept = BYTES_NONE;
+    x->is_unstored = true;
+    store(x);
 }

@@ -36,18 +36,10 @@ static void end_packed(struct inbound_errand *x, const char *why)
 
 /* --- What is in it ------------------------------------------------------------------------------------ */
 
-/* "RET.ach.pgp" holds "RET.ach". */
 static void name_member(const struct inbound_errand *x, const char *own, char out[INBOUND_NAME_SIZE_MAX + 1])
 {
-    static const char *const ends[] = {".pgp", ".gpg", ".asc", ".gz", ".zip"};
-    (void)snprintf(out, INBOUND_NAME_SIZE_MAX + 1, "%s", own[0] != '\0' ? own : x->packed_name);
-    for (size_t i = 0; own[0] == '\0' && i < sizeof ends / sizeof *ends; i++) {
-        size_t n = strlen(out);
-        size_t end = strlen(ends[i]);
-        if (n > end && strcmp(out + n - end, ends[i]) == 0) {
-            out[n - end] = '\0';
-        }
-    }
+    (void)span_cstr(own[0] != '\0' ? span_str(own) : bank_unpacked_name(span_str(x->packed_name)), out,
+                    INBOUND_NAME_SIZE_MAX + 1);
     for (char *c = out; *c != '\0'; c++) {
         *c = *c > ' ' && *c <= '~' ? *c : '_';
     }
@@ -83,7 +75,6 @@ void errand_take_member(struct inbound_errand *x)
     name_member(x, m.name, name);
     (void)snprintf(by, sizeof by, "inbound file %" PRIu64, x->unpacked);
     bytes_set(&x->part, m.data);
-    x->from = 0;
     x->size_bytes = m.data.n;
     x->sha256 = m.sha256;
     struct command c = {.kind = COMMAND_INBOUND, .by = span_str(by), .inbound.step = INBOUND_STEP_BEGIN};
@@ -153,25 +144,18 @@ static void read_done(struct work *w)
     }
     x->request = (struct bank_request){.op = BANK_UNPACK,
                                        .endpoint = &x->settings->s.endpoint,
-                                       .dir = x->keys,
+                                       .inbound = x->source,
                                        .data = span_bytes(&x->content),
                                        .done = unpacked};
-    x->is_away = true;
-    e->outstanding_count++;
-    bank_send(e->bank, &x->request);
+    errand_send_request(x);
 }
 
 void errand_unpack(struct inbound_errand *x, const struct inbound_row *packed)
 {
-    const struct shard_settings *s = &x->settings->s.shard;
     x->unpacked = packed->number;
     x->kind = packed->kind;
     (void)span_cstr(packed->name, x->packed_name, sizeof x->packed_name);
-    for (size_t i = 0; i < s->inbound_count; i++) {
-        x->keys = span_eq(s->inbound[i].dir, packed->dir) && s->inbound[i].decrypt.n > 0
-                      ? s->inbound[i].decrypt
-                      : x->keys;
-    }
+    x->source = errand_source(x, packed->dir, packed->name);
     if (packed->size_bytes > INBOUND_PACKED_MAX_BYTES) {
         char why[REASON_SIZE_MAX];
         (void)snprintf(why, sizeof why,

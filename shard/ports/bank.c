@@ -1,10 +1,13 @@
 #include "shard/ports/bank.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "shard/ach/format/form.h"
+#include "shard/ach/format/text.h"
 
 const char *bank_answer_name(enum bank_answer a)
 {
@@ -45,42 +48,67 @@ struct bank_dirs bank_dirs_of(const struct bank_request *r)
 /* --- Lists ------------------------------------------------------------------------- */
 
 /* A star that fails is tried again one character later; those before it never need it. */
-static bool matches(const char *pattern, const char *name)
+bool bank_name_matches(struct span pattern, struct span name, bool ignores_case)
 {
-    const char *star = NULL;
-    const char *from = NULL;
-    while (*name != '\0') {
-        if (*pattern == '*') {
-            star = ++pattern;
-            from = name;
-        } else if (*pattern == *name) {
-            pattern++;
-            name++;
-        } else if (star != NULL) {
-            pattern = star;
-            name = ++from;
+    size_t p = 0, n = 0;
+    size_t after_star = 0, from = 0;
+    while (n < name.n) {
+        if (p < pattern.n && pattern.p[p] == '*') {
+            after_star = ++p;
+            from = n;
+        } else if (p < pattern.n && (ignores_case ? text_upper(pattern.p[p]) == text_upper(name.p[n])
+                                                  : pattern.p[p] == name.p[n])) {
+            p++;
+            n++;
+        } else if (after_star != 0) {
+            p = after_star;
+            n = ++from;
         } else {
             return false;
         }
     }
-    return pattern[strspn(pattern, "*")] == '\0';
+    while (p < pattern.n && pattern.p[p] == '*') {
+        p++;
+    }
+    return p == pattern.n;
 }
 
-/* The server's word: what can't be asked for by name is no file of ours. */
-static bool is_name(struct span name)
+void bank_name_label(struct span name, char out[static BANK_NAME_SIZE])
+{
+    enum { SUFFIX_SIZE = sizeof "~0123456789abcdef" };
+    struct bytes label = BYTES_NONE;
+    for (size_t i = 0; i < name.n; i++) {
+        bool is_plain = name.p[i] >= ' ' && name.p[i] <= '~' && name.p[i] != '/';
+        if (is_plain) {
+            bytes_append(&label, name.p + i, 1);
+        } else {
+            bytes_printf(&label, "%%%02X", name.p[i]);
+        }
+    }
+    if (label.n >= BANK_NAME_SIZE) {
+        label.n = BANK_NAME_SIZE - SUFFIX_SIZE;
+        bytes_printf(&label, "~%016" PRIx64, checksum_of(name, SPAN_NONE, SPAN_NONE));
+    }
+    (void)span_cstr(span_bytes(&label), out, BANK_NAME_SIZE);
+    bytes_release(&label);
+}
+
+/* A control character could end an FTP command, and a slash would leave the directory. */
+static bool is_usable(struct span name, bool must_be_plain)
 {
     for (size_t i = 0; i < name.n; i++) {
-        if (name.p[i] <= ' ' || name.p[i] > '~' || name.p[i] == '/') {
+        if (name.p[i] < ' ' || name.p[i] == '/' || (must_be_plain && (name.p[i] == ' ' || name.p[i] > '~'))) {
             return false;
         }
     }
-    return name.n > 0 && name.n < BANK_NAME_SIZE && !span_is(name, ".") && !span_is(name, "..");
+    return name.n < BANK_NAME_SIZE;
 }
 
 void bank_list_begin(struct bank_request *r)
 {
     r->names = NULL;
     r->names_count = 0;
+    r->unmatched_count = 0;
     r->has_more = false;
     r->is_cut = false;
 }
@@ -102,11 +130,15 @@ void bank_list_end(struct bank_request *r)
 }
 
 /* Servers list in no order, so a page is known only behind the last name. Until then two pages are kept at most. */
-void bank_list_add(struct bank_request *r, struct span name)
+static void add_entry(struct bank_request *r, struct span name, enum bank_entry kind)
 {
-    struct bank_name found;
-    if (!is_name(name) || span_cmp(name, r->after) <= 0 ||
-        !matches(r->name, span_cstr(name, found.text, sizeof found.text))) {
+    struct bank_name found = {.kind = kind};
+    if (kind == BANK_ENTRY_UNUSABLE) {
+        bank_name_label(name, found.text);
+    } else {
+        (void)span_cstr(name, found.text, sizeof found.text);
+    }
+    if (span_cmp(span_str(found.text), r->after) <= 0) {
         return;
     }
     if (r->names_count == 2 * (size_t)BANK_LIST_MAX) {
@@ -122,6 +154,31 @@ void bank_list_add(struct bank_request *r, struct span name)
     r->names[r->names_count++] = found;
 }
 
+void bank_list_add(struct bank_request *r, struct span name)
+{
+    bool is_inbound = r->place == BANK_INBOUND;
+    if (name.n == 0 || span_is(name, ".") || span_is(name, "..")) {
+        return;
+    }
+    if (!bank_name_matches(span_str(r->name), name, is_inbound)) {
+        if (is_inbound && r->unmatched_count++ == 0) {
+            bank_name_label(name, r->unmatched.text);
+        }
+    } else if (is_usable(name, !is_inbound)) {
+        add_entry(r, name, BANK_ENTRY_FILE);
+    } else if (is_inbound) {
+        add_entry(r, name, BANK_ENTRY_UNUSABLE);
+    }
+}
+
+/* Hidden directories belong to the server, such as .ssh and .snapshot. */
+void bank_list_add_directory(struct bank_request *r, struct span name)
+{
+    if (r->place == BANK_INBOUND && name.n > 0 && name.p[0] != '.') {
+        add_entry(r, name, is_usable(name, false) ? BANK_ENTRY_DIRECTORY : BANK_ENTRY_UNUSABLE);
+    }
+}
+
 void bank_list_drop(struct bank_request *r)
 {
     mem_free(r->names);
@@ -130,16 +187,44 @@ void bank_list_drop(struct bank_request *r)
 
 /* --- Unpacked -------------------------------------------------------------------------- */
 
+struct span bank_armored(struct span data)
+{
+    static const char *const lines[] = {"-----BEGIN PGP MESSAGE", "-----BEGIN PGP SIGNED MESSAGE"};
+    size_t at = ach_mark_size(data);
+    while (at < data.n && data.p[at] <= ' ') {
+        at++;
+    }
+    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
+        size_t n = strlen(lines[i]);
+        if (data.n - at > n && memcmp(data.p + at, lines[i], n) == 0) {
+            return span_of(data.p + at, data.n - at);
+        }
+    }
+    return SPAN_NONE;
+}
+
 /* RFC 9580, 4.2: the first bit of the first byte says so, and that of texts with a byte order mark, of pictures and of old
  * spreadsheets, too. But the bits behind it say of what kind the packet is, and not every kind begins a message. */
 bool bank_is_message(struct span data)
 {
-    static const char armor[] = "-----BEGIN PGP MESSAGE";
-    static const unsigned char first[] = {1, 3, 4, 8, 9, 10, 18, 20};
-    unsigned byte = data.n >= sizeof armor ? data.p[0] : 0;
+    enum { SHORTEST_BYTES = 23 };
+    static const unsigned char first[] = {1, 2, 3, 4, 8, 9, 10, 18, 20};
+    unsigned byte = data.n >= SHORTEST_BYTES ? data.p[0] : 0;
     unsigned kind = (byte & 0x40u) != 0 ? byte & 0x3fu : (byte & 0x3cu) >> 2;
-    bool is_binary = (byte & 0x80u) != 0 && memchr(first, (int)kind, sizeof first) != NULL;
-    return is_binary || (byte == '-' && memcmp(data.p, armor, sizeof armor - 1) == 0);
+    bool is_picture =
+        byte == 0x89 && data.p[1] == 'P'; /* PNG begins as a signature of over 20,000 bytes would. */
+    bool is_binary = (byte & 0x80u) != 0 && !is_picture && memchr(first, (int)kind, sizeof first) != NULL;
+    return is_binary || bank_armored(data).n > 0;
+}
+
+struct span bank_unpacked_name(struct span name)
+{
+    static const char *const ends[] = {".pgp", ".gpg", ".asc", ".gz", ".zip"};
+    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
+        size_t n = strlen(ends[i]);
+        name.n -= name.n > n && memcmp(name.p + name.n - n, ends[i], n) == 0 ? n : 0;
+    }
+    return name;
 }
 
 /* Name(BANK_NAME_SIZE) SHA-256 size(8) data. */

@@ -32,8 +32,9 @@ enum bank_op {
     BANK_ENCRYPT, /* Data as the endpoint's bank wants it (its gpg settings), by the keys of this node. The
                    * server is not asked. Each time other bytes come out. */
     BANK_UNPACK, /* Data that came from the bank, encrypted for us or an archive: content is what is in it, as
-                   * bank_member_next() reads it. dir: the keys that this node has for it; empty: it is not encrypted. The
+                   * bank_member_next() reads it. inbound names the keys and the required signature. The
                    * server is not asked. */
+    BANK_CLOSE,  /* Close the file that a READ left open. BANK_ABSENT if its connection has ended since. */
     BANK_OPS
 };
 
@@ -64,9 +65,21 @@ void bank_found(struct bank_request *r, enum bank_class found, const char *why);
 #define BANK_NAME_SIZE 192
 #define BANK_TEXT_SIZE 256
 
+enum bank_entry {
+    BANK_ENTRY_FILE,
+    BANK_ENTRY_DIRECTORY,
+    BANK_ENTRY_UNUSABLE /* No request can carry its name, so text is its bank_name_label(). */
+};
+
 struct bank_name {
     char text[BANK_NAME_SIZE];
+    enum bank_entry kind; /* Always a file, except in BANK_INBOUND. */
 };
+
+/* Write a name as printable ASCII: other bytes become %XX, and a long name is cut and ends with its checksum. */
+void bank_name_label(struct span name, char out[static BANK_NAME_SIZE]);
+/* Return true if name fits a pattern in which "*" stands for any characters. */
+bool bank_name_matches(struct span pattern, struct span name, bool ignores_case);
 
 /* A key that ends. */
 struct bank_key {
@@ -86,10 +99,17 @@ struct bank_request {
     struct span dir, to_dir; /* Of the places INBOUND and TAKEN. */
     struct span after;       /* LIST: the last name of the page before; empty: the first page. */
     uint64_t from;           /* READ: bytes before the part that is wanted, */
-    uint32_t max_bytes;      /* and so many at most, up to BANK_PART_MAX_BYTES; 0: BANK_READ_MAX_BYTES. */
-    struct span data;        /* CREATE, ENCRYPT. */
-    struct sha256 sha256;    /* CREATE: of data, to confirm against. Answer of ENCRYPT: of content. */
-    bool is_anew;            /* PROBE: one that passed a moment ago does not answer for it. */
+    uint32_t max_bytes;      /* and so many at most, up to INBOUND_SIZE_MAX_BYTES; 0: BANK_READ_MAX_BYTES. */
+    /* READ: leave the file open if the protocol allows it, because some mailboxes delete a file when it is closed. */
+    bool keeps_open;
+    /* Answer of such a READ: not 0 if the file is open. Pass it to BANK_CLOSE or bank_abandon(). An open file takes one
+     * of the server's connections, and is abandoned after INBOUND_OPEN_MS. */
+    uint64_t ticket;
+    const struct inbound_settings *inbound; /* UNPACK: of the file's directory; NULL if it has none. */
+    struct span data;                       /* CREATE, ENCRYPT. */
+    struct sha256 sha256; /* CREATE: of data, to confirm against. Answer of ENCRYPT: of content. */
+    bool is_named;        /* ENCRYPT: the message carries the file's name. */
+    bool is_anew;         /* PROBE: one that passed a moment ago does not answer for it. */
     /* CREATE, RENAME, SYNC: what the sender relies on. HOLD: a rename in two steps will do, and
      * what the endpoint can't flush is not. Anything else: atomic and flushed, or refused. */
     enum bank_class promise;
@@ -116,10 +136,16 @@ struct bank_request {
     enum bank_class found;
     uint64_t free_bytes; /* PROBE, BANK_OK: left on the file system; 0: it does not say. */
     struct bank_key key; /* PROBE, BANK_OK, of an endpoint with gpg: the first of its keys to end. */
-    /* LIST, BANK_OK: what matches, ascending; the receiver's, to give to mem_free(). No directories, and
-     * no names that are longer than BANK_NAME_SIZE or hold anything unprintable. */
+    /* LIST, BANK_OK: what matches, ascending; the receiver's, to give to mem_free(). BANK_INBOUND ignores
+     * case, and includes every directory and unusable name. Other places have only files with plain ASCII names. */
     struct bank_name *names;
     size_t names_count;
+    uint32_t unmatched_count;   /* LIST of BANK_INBOUND: files in the whole directory that do not match, */
+    struct bank_name unmatched; /* and the label of one. */
+    bool is_directory;          /* STAT, BANK_ABSENT: the name is that of a directory. */
+    bool is_open;               /* READ, for the agent: the session has the file open. */
+    /* BANK_INBOUND, with BANK_FAILED or BANK_DOUBT: the server works, and refused only this name or directory. */
+    bool is_entry_fault;
     bool has_more;        /* LIST: another page follows the last of names. */
     struct bytes keys;    /* KEYS, BANK_OK: a line each; the receiver's to release. */
     struct bytes content; /* READ, ENCRYPT, BANK_OK; the receiver's to release. */
@@ -170,8 +196,13 @@ static inline size_t bank_read_max(const struct bank_request *r)
     return r->max_bytes != 0 ? r->max_bytes : BANK_READ_MAX_BYTES;
 }
 
-/* Does it begin as a message does that is encrypted (OpenPGP)? */
+/* Return the OpenPGP message in data from its armor line on, or nothing if data does not begin with armor. A byte order
+ * mark and blank lines may come first. */
+struct span bank_armored(struct span data);
+/* Return true if data begins as an OpenPGP message does. */
 bool bank_is_message(struct span data);
+/* Return a name without the extensions of encryption and archives: "RET.ach.pgp" holds "RET.ach". */
+struct span bank_unpacked_name(struct span name);
 /* What an UNPACK has found: files one after the other. false: there are no more. */
 struct bank_member {
     char name[BANK_NAME_SIZE]; /* "": it has none. */
@@ -195,6 +226,9 @@ struct bank_ops {
     /* On the loop of lane 0. What is known of this endpoint's place; false: nothing yet.
      * NULL: nothing is kept. */
     bool (*report)(void *impl, const struct endpoint_settings *e, struct bank_report *out);
+    /* On the loop. End the connection of an open file without closing the file. A ticket that is no longer valid is
+     * ignored. NULL: an open file takes nothing. */
+    void (*abandon)(void *impl, uint64_t ticket);
 };
 
 struct bank {
@@ -206,6 +240,7 @@ struct bank {
  * leaves the page in order. After another answer than BANK_OK: drop. */
 void bank_list_begin(struct bank_request *r);
 void bank_list_add(struct bank_request *r, struct span name);
+void bank_list_add_directory(struct bank_request *r, struct span name);
 void bank_list_end(struct bank_request *r);
 void bank_list_drop(struct bank_request *r);
 
@@ -217,6 +252,12 @@ static inline void bank_withdraw(struct bank *b, struct bank_request *r)
 {
     if (b->ops->withdraw != NULL) {
         b->ops->withdraw(b->impl, r);
+    }
+}
+static inline void bank_abandon(struct bank *b, uint64_t ticket)
+{
+    if (ticket != 0 && b->ops->abandon != NULL) {
+        b->ops->abandon(b->impl, ticket);
     }
 }
 static inline bool bank_report(struct bank *b, const struct endpoint_settings *e, struct bank_report *out)

@@ -69,7 +69,9 @@ void upload_tell_key(struct upload_way *w, const struct bank_key *key)
 static void encrypt_enter(struct upload *u)
 {
     u->kept_version = u->settings->s.version;
-    upload_send(u, upload_request(u, BANK_ENCRYPT, NULL), &u->data);
+    struct bank_request *r = upload_request(u, BANK_ENCRYPT, NULL);
+    r->is_named = u->uploads->env->level >= LEVEL_SIGNED_BY;
+    upload_send(u, r, &u->data);
 }
 
 static void encrypt_answered(struct upload *u, const struct bank_request *r)

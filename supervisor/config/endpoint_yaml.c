@@ -295,9 +295,9 @@ static bool check_write_only(const struct key_input *in)
 }
 
 /* As gpg prints it, in groups of four and in small letters, too. */
-static bool read_fingerprint(struct yaml_reader *r, const struct yaml_node *n, struct span *text)
+bool endpoint_read_fingerprint(const struct key_input *in, const char *key, struct span *text)
 {
-    char *out = arena_room(r->arena, GPG_FINGERPRINT_SIZE);
+    char *out = arena_room(in->r->arena, GPG_FINGERPRINT_SIZE);
     size_t size = 0;
     bool is_good = true;
     for (size_t i = 0; i < text->n; i++) {
@@ -314,9 +314,10 @@ static bool read_fingerprint(struct yaml_reader *r, const struct yaml_node *n, s
     }
     *text = span_of(out, size);
     return (is_good && size == GPG_FINGERPRINT_SIZE) ||
-           yaml_fail(r, n->line,
-                     "gpg: expected a full key fingerprint of 40 hexadecimal digits, as 'gpg --show-keys "
-                     "FILE' prints it");
+           yaml_fail(in->r, in->node->line,
+                     "%s: expected a full key fingerprint of 40 hexadecimal digits, as 'gpg --show-keys "
+                     "FILE' prints it",
+                     key);
 }
 
 static bool check_gpg(const struct key_input *in)
@@ -327,11 +328,11 @@ static bool check_gpg(const struct key_input *in)
                          "gpg: passphrase is allowed only with sign_with, the signing key that it unlocks");
     }
     for (size_t i = 0; i < s->encrypt_to_count; i++) {
-        if (!read_fingerprint(in->r, in->node, &s->encrypt_to[i])) {
+        if (!endpoint_read_fingerprint(in, "gpg", &s->encrypt_to[i])) {
             return false;
         }
     }
-    return s->sign_with.n == 0 || read_fingerprint(in->r, in->node, &s->sign_with);
+    return s->sign_with.n == 0 || endpoint_read_fingerprint(in, "gpg", &s->sign_with);
 }
 
 /* --- The bank's confirmation ---------------------------------------------------------------------- */

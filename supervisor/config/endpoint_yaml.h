@@ -6,4 +6,7 @@
 
 extern const struct key endpoint_settings_keys[];
 
+/* Rewrite *text as 40 uppercase hexadecimal digits. Return false, with an error that names key, if it is no fingerprint. */
+bool endpoint_read_fingerprint(const struct key_input *in, const char *key, struct span *text);
+
 #endif

@@ -5,6 +5,7 @@
 
 #include "proto/level.h"
 #include "proto/settings/settings.h"
+#include "supervisor/config/endpoint_yaml.h"
 
 static bool read_routing_number(const struct key_input *in)
 {
@@ -195,6 +196,20 @@ void secs_yaml_print(struct yaml_writer *w, const struct key *key, const void *o
 /* --- Inbound files -------------------------------------------------------------------------------- */
 
 #define MOVE "move "
+
+static bool check_signed_by(const struct key_input *in)
+{
+    struct inbound_settings *d = in->object;
+    for (size_t i = 0; i < d->signed_by_count; i++) {
+        if (!endpoint_read_fingerprint(in, "signed_by", &d->signed_by[i])) {
+            return false;
+        }
+    }
+    return d->signed_by_count == 0 || d->decrypt.n > 0 ||
+           yaml_fail(in->r, in->node->line,
+                     "signed_by needs the bank's public key. Set decrypt to the directory in secrets_dir "
+                     "that has it");
+}
 
 /* "keep", "delete" or "move DIRECTORY". */
 static bool read_after(const struct key_input *in)

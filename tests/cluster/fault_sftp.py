@@ -19,6 +19,7 @@ connections (always when absent; DIR/hits counts them). What it does:
     deny        does nothing and says that it failed
     deny-done   does it and says that it failed
     claim       does nothing and says that all is well
+    extract     removes the file, as a read-once mailbox does, then goes on
     purge       removes everything beside the named file, itself included, then goes on
 """
 
@@ -251,6 +252,8 @@ class Server:
         do = fault["do"]
         if do == "orphan":
             self.orphan(request, kind, body, fault)
+        if do == "extract":
+            os.unlink(paths[0])
         if do == "purge":
             where = os.path.dirname(paths[0])
             for name in os.listdir(where):

@@ -29,7 +29,8 @@ struct errand {
     bool answer_lost;
     uint64_t from; /* READ: this part, */
     size_t max;
-    bool is_cut; /* and there is more. */
+    bool is_cut;  /* and there is more. */
+    bool is_open; /* READ: it is asked to leave the file open, and then has done so. */
     enum bank_answer answer;
     uint64_t size;
     int64_t changed_ms;
@@ -296,12 +297,26 @@ static void do_read(struct errand *e)
         e->is_cut = all - from > e->max;
         bytes_set(&e->data, span_of((*at)->data.p + from, e->is_cut ? e->max : all - from));
     }
+    if (*at != NULL && (*at)->mailbox == MAILBOX_REMOVES_AT_OPEN) {
+        e->is_open = false;
+        bank_unlink(at);
+    }
+}
+
+static void do_close(struct errand *e)
+{
+    struct bank_file **at = bank_find(e->bank, e->place, e->name);
+    e->answer = BANK_OK;
+    if (*at != NULL && (*at)->mailbox == MAILBOX_REMOVES_AT_CLOSE) {
+        bank_unlink(at);
+    }
 }
 
 static const char *const op_names[BANK_OPS] = {
     [BANK_CREATE] = "create", [BANK_STAT] = "stat",   [BANK_RENAME] = "rename",   [BANK_REMOVE] = "remove",
     [BANK_SYNC] = "sync",     [BANK_PROBE] = "probe", [BANK_WRITE] = "write",     [BANK_LIST] = "list",
     [BANK_KEYS] = "keys",     [BANK_READ] = "read",   [BANK_ENCRYPT] = "encrypt", [BANK_UNPACK] = "unpack",
+    [BANK_CLOSE] = "close",
 };
 
 static void carry_out(struct errand *e)
@@ -332,6 +347,9 @@ static void carry_out(struct errand *e)
         break;
     case BANK_READ:
         do_read(e);
+        break;
+    case BANK_CLOSE:
+        do_close(e);
         break;
     case BANK_WRITE:
         do_write(e);
@@ -393,11 +411,14 @@ static void errand_answer(void *arg)
     struct sim_host *host = e->host;
     unsigned bank = e->bank->index;
     bool is_for_server = !bank_is_of_node(e->op);
+    bool is_open = e->is_open && r->answer == BANK_OK;
     errand_free(e);
     if (agents != NULL) {
-        host->asked[bank] -= is_for_server;
+        host->asked[bank] -= is_for_server && !is_open; /* An open file keeps its connection. */
+        agents->held = is_open ? &host->asked[bank] : NULL;
         agents->done(agents);
     } else {
+        r->ticket = is_open ? 1 : 0;
         r->done(r);
     }
 }
@@ -471,6 +492,7 @@ void bank_travel(struct sim_lane *l, struct bank_request *r, struct bank_errand 
                          .needs_atomic = r->promise != BANK_CLASS_HOLD,
                          .from = r->from,
                          .max = bank_read_max(r),
+                         .is_open = r->op == BANK_READ && r->keeps_open,
                          .place = r->place,
                          .to_place = r->to_place};
     memcpy(e->name, r->name, sizeof e->name);

@@ -8,6 +8,9 @@
 
 struct errand;
 
+/* When reading an inbound file removes it. */
+enum bank_mailbox { MAILBOX_KEEPS, MAILBOX_REMOVES_AT_CLOSE, MAILBOX_REMOVES_AT_OPEN };
+
 struct bank_file {
     char name[BANK_NAME_SIZE];
     enum bank_place place;
@@ -22,6 +25,7 @@ struct bank_file {
     bool is_half;     /* Class direct: not all of it is there, */
     bool is_growing;  /* and somebody still writes it. */
     bool is_stranger; /* Somebody else's, under a name of ours. */
+    enum bank_mailbox mailbox;
     struct bank_file *next;
 };
 

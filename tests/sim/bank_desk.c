@@ -20,7 +20,7 @@ static void carry(void *impl, struct bank_errand *x)
     struct sim_host *h = l->host;
     unsigned bank = bank_index(x->request);
     bool is_for_server = !bank_is_of_node(x->request->op);
-    h->asked[bank] += is_for_server;
+    h->asked[bank] += is_for_server && x->held == NULL;
     if (h->asked[bank] > REQUESTS_AT_ONCE) {
         sim_fail(h->sim, "I-10", "%s has %u requests at bank %u at once, which takes %d", h->name,
                  h->asked[bank], bank, REQUESTS_AT_ONCE);
@@ -28,12 +28,20 @@ static void carry(void *impl, struct bank_errand *x)
     bank_travel(l, x->request, x);
 }
 
+/* A held connection is the count of requests that it is part of. */
+static void drop(void *impl, void *held)
+{
+    (void)impl;
+    --*(unsigned *)held;
+}
+
 static void nothing(void *impl)
 {
     (void)impl;
 }
 
-static const struct bank_carrier carrier_sim = {.describe = describe, .carry = carry, .free = nothing};
+static const struct bank_carrier carrier_sim = {
+    .describe = describe, .carry = carry, .drop = drop, .free = nothing};
 
 static void desk_withdraw(void *impl, struct bank_request *r)
 {
@@ -50,8 +58,16 @@ static bool desk_report(void *impl, const struct endpoint_settings *e, struct ba
     return bank_report(((struct sim_lane *)impl)->desk, e, out);
 }
 
-const struct bank_ops bank_desk_ops = {
-    .request = bank_take_request, .withdraw = desk_withdraw, .cancel = desk_cancel, .report = desk_report};
+static void desk_abandon(void *impl, uint64_t ticket)
+{
+    bank_abandon(((struct sim_lane *)impl)->desk, ticket);
+}
+
+const struct bank_ops bank_desk_ops = {.request = bank_take_request,
+                                       .withdraw = desk_withdraw,
+                                       .cancel = desk_cancel,
+                                       .report = desk_report,
+                                       .abandon = desk_abandon};
 
 void bank_host_begins(struct sim_host *h)
 {

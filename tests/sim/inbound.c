@@ -1,7 +1,9 @@
 /* Banks lay files down for us: at once or piece by piece, some of them larger than one log entry, and now and then
  * one that came before under another name, or an archive. Of each shard they stay, go or are moved away once they are stored.
+ * Some can be read only once.
  *
- * Checked here (I-36): of files with the same bytes one counts and no more, and in the end each that a bank had. */
+ * Checked here (I-36): of files with the same bytes one counts and no more, and in the end each that a bank had. A file
+ * that opening removes can be lost, and then must have a row that reports it. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -24,6 +26,7 @@ struct laid {
     struct sha256 sha256;
     struct sha256 inside; /* Of what is in an archive; else the same. */
     bool is_whole;
+    enum bank_mailbox mailbox;
     struct laid *next;
 };
 
@@ -91,6 +94,7 @@ static struct laid *laid_new(struct sim *s, unsigned shard, const char *ending)
         (struct laid){.sim = s, .next = s->laid, .shard = shard, .bank = bank_of_stream(s, shard, SPAN_NONE)};
     (void)snprintf(l->name, sizeof l->name, "%s-%" PRIu64 ".%s", aba_text(sim_shard_aba(shard), aba),
                    s->now_us, ending);
+    l->mailbox = shard % 3 != 0 && s->now_us % 2 == 0 ? MAILBOX_REMOVES_AT_CLOSE : MAILBOX_KEEPS;
     return l;
 }
 
@@ -101,8 +105,9 @@ static void lay_down(struct sim *s, struct laid *l)
     l->inside = is_packed ? sha256_of(span_of(l->data.p + PACKED_SIZE, l->data.n - PACKED_SIZE)) : l->sha256;
     l->is_whole = sim_below(s, 2) == 0;
     s->laid = l;
-    (void)bank_file_add(&s->banks[l->bank], BANK_INBOUND, l->name,
-                        l->is_whole ? span_bytes(&l->data) : SPAN_NONE);
+    struct bank_file *f = bank_file_add(&s->banks[l->bank], BANK_INBOUND, l->name,
+                                        l->is_whole ? span_bytes(&l->data) : SPAN_NONE);
+    f->mailbox = l->mailbox;
     if (!l->is_whole) {
         (void)sim_at(s, NULL, GROW_US, grow, l);
     }
@@ -115,6 +120,19 @@ void inbound_lay(struct sim *s, unsigned shard, struct span file)
     lay_down(s, l);
 }
 
+static bool announces(struct sim *s, unsigned shard)
+{
+    struct counters_row counters;
+    struct rows_read r;
+    struct sim_host *h = rows_reference(s, shard);
+    if (h == NULL || !rows_read_begin(&r, h, shard)) {
+        return false;
+    }
+    bool is_so = state_counters(&r.rows, &counters) == SG_OK && counters.level >= LEVEL_READ_ONCE;
+    rows_read_end(&r);
+    return is_so;
+}
+
 static void lay(void *arg)
 {
     struct sim *s = arg;
@@ -123,6 +141,9 @@ static void lay(void *arg)
     }
     struct laid *l = laid_new(s, (unsigned)sim_below(s, s->plan.shards), "txt");
     write_content(s, l);
+    if (l->shard % 3 != 0 && s->now_us % 2 == 1 && announces(s, l->shard)) {
+        l->mailbox = MAILBOX_REMOVES_AT_OPEN;
+    }
     lay_down(s, l);
     (void)sim_at(s, NULL, sim_gap_us(s, s->plan.inbound_every_ms), lay, s);
 }
@@ -180,6 +201,22 @@ static bool has_bytes(const struct inbound_row *rows, size_t count, const struct
     return i < count;
 }
 
+/* A row that is still fetching fails after INBOUND_GIVE_UP_MS, which is longer than a run. */
+static bool is_reported_lost(const struct inbound_row *rows, size_t count, const struct laid *l)
+{
+    if (l->mailbox != MAILBOX_REMOVES_AT_OPEN ||
+        *bank_find(&l->sim->banks[l->bank], BANK_INBOUND, l->name) != NULL) {
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (span_is(rows[i].name, l->name) &&
+            (rows[i].state == INBOUND_FAILED || rows[i].state == INBOUND_FETCHING)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* What went after its retention was there; and a bank that went back to a backup may have lost it. */
 static bool is_owed(struct sim *s, const struct laid *l, unsigned shard)
 {
@@ -206,7 +243,7 @@ static const struct laid *first_unfetched(struct sim *s, unsigned shard)
     bool is_unasked =
         state_settings(&r.rows, 0, &r.arena, &settings) == SG_OK && settings.shard.inbound_count == 0;
     size_t count = read_rows(&r, &rows);
-    while (l != NULL && (is_unasked || !is_owed(s, l, shard) ||
+    while (l != NULL && (is_unasked || !is_owed(s, l, shard) || is_reported_lost(rows, count, l) ||
                          (has_bytes(rows, count, &l->sha256) && has_bytes(rows, count, &l->inside)))) {
         l = l->next;
     }

@@ -31,7 +31,12 @@ struct world_file {
     char name[BANK_NAME_SIZE];
     struct bytes content;
     int64_t changed_ms; /* By world_put(). */
+    bool is_directory;
+    bool is_unreadable;
 };
+
+/* When reading an inbound file removes it. */
+enum world_mailbox { WORLD_KEEPS, WORLD_REMOVES_AT_CLOSE, WORLD_REMOVES_AT_OPEN };
 
 struct world_leader {
     struct world *world;
@@ -75,7 +80,10 @@ struct world {
     size_t taken_count;
     bool is_bank_quick; /* Takes what appears at once. */
     size_t page_names;  /* A list has so many names at most; 0: BANK_LIST_MAX. */
-    bool is_list_cut;   /* A directory holds more than is looked at. */
+    enum world_mailbox mailbox;
+    unsigned reads_count, closes_count; /* Of inbound files. */
+    bool is_inbound_missing;            /* The bank refuses to list inbound directories. */
+    bool is_list_cut;                   /* A directory holds more than is looked at. */
     /* A rename that a power loss at the server would undo; the bank does not see
      * it before it is flushed (what no client can close is not tested here). */
     bool has_power_losses;

@@ -50,6 +50,7 @@ void world_put(struct world *w, enum bank_place place, const char *name, const c
 static void remove_file(struct world_file *f)
 {
     f->place = 0;
+    f->is_directory = f->is_unreadable = false;
     bytes_release(&f->content);
 }
 
@@ -205,8 +206,14 @@ void world_power_loss(struct world *w)
 static enum bank_answer run_list(struct world *w, struct bank_request *r)
 {
     bank_list_begin(r);
+    if (r->place == BANK_INBOUND && w->is_inbound_missing) {
+        r->is_entry_fault = true;
+        return BANK_FAILED;
+    }
     for (size_t i = 0; i < WORLD_FILES_MAX; i++) {
-        if (w->files[i].place == place_in(r, r->place)) {
+        if (w->files[i].place == place_in(r, r->place) && w->files[i].is_directory) {
+            bank_list_add_directory(r, span_str(w->files[i].name));
+        } else if (w->files[i].place == place_in(r, r->place)) {
             bank_list_add(r, span_str(w->files[i].name));
         }
     }
@@ -239,12 +246,21 @@ struct span world_clear(const struct bytes *content)
     return span_of(content->p + head, content->n - head);
 }
 
-static enum bank_answer run_read(const struct world_file *f, struct bank_request *r)
+static enum bank_answer run_read(struct world *w, struct world_file *f, struct bank_request *r)
 {
+    if (f->is_unreadable) {
+        r->is_entry_fault = true;
+        return BANK_DOUBT;
+    }
     size_t from = r->from < f->content.n ? (size_t)r->from : f->content.n;
     size_t left = f->content.n - from;
     r->is_cut = left > bank_read_max(r);
     bytes_set(&r->content, span_of(f->content.p + from, r->is_cut ? bank_read_max(r) : left));
+    w->reads_count += r->place == BANK_INBOUND;
+    r->ticket = r->keeps_open && w->mailbox == WORLD_REMOVES_AT_CLOSE ? w->reads_count : 0;
+    if (r->place == BANK_INBOUND && w->mailbox == WORLD_REMOVES_AT_OPEN) {
+        remove_file(f);
+    }
     return BANK_OK;
 }
 
@@ -269,7 +285,13 @@ static enum bank_answer run_op(struct world *w, struct bank_request *r, bool hal
     case BANK_LIST:
         return run_list(w, r);
     case BANK_READ:
-        return f != NULL ? run_read(f, r) : BANK_ABSENT;
+        return f != NULL ? run_read(w, f, r) : BANK_ABSENT;
+    case BANK_CLOSE:
+        w->closes_count++;
+        if (f != NULL) {
+            remove_file(f);
+        }
+        break;
     case BANK_SYNC:
         w->is_unsynced = false;
         break;
@@ -292,8 +314,8 @@ static enum bank_answer run_op(struct world *w, struct bank_request *r, bool hal
 
 static const char *op_name(enum bank_op op)
 {
-    static const char *names[] = {"create", "stat", "rename", "sync", "remove",  "probe",
-                                  "write",  "keys", "list",   "read", "encrypt", "unpack"};
+    static const char *names[] = {"create", "stat", "rename", "sync",    "remove", "probe", "write",
+                                  "keys",   "list", "read",   "encrypt", "unpack", "close"};
     return names[op];
 }
 

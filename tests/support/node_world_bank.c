@@ -61,6 +61,7 @@ static enum bank_answer bank_run(struct node_world *w, struct bank_request *r)
     case BANK_KEYS:
     case BANK_ENCRYPT:
     case BANK_UNPACK:
+    case BANK_CLOSE:
     case BANK_READ:
     case BANK_OPS:
         return BANK_FAILED;

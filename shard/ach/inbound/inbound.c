@@ -6,6 +6,8 @@
 #include "shard/ach/verify/check_part.h"
 #include "shard/ach/inbound/inbound_part.h"
 
+#define MARK_HEADLESS 4u /* Of a place: the file has no header. */
+
 /* Of a place: it is behind the file's control record; the line before it was none of an ACH file. */
 #define MARK_BEHIND 1u
 #define MARK_STRANGE 2u /* inbound_form.c uses the bits from 8u on. */
@@ -38,6 +40,7 @@ struct inbound_place ach_inbound_place(const struct ach_inbound *r)
         place.line = r->entry_line - 1;
         place.records = r->entry_records;
     }
+    place.marks |= r->is_headless ? MARK_HEADLESS : 0;
     return place;
 }
 
@@ -164,6 +167,7 @@ static bool file_header(struct ach_inbound *r, struct ach_item *out)
 {
     bool is_due = r->place == ACH_BEFORE || r->place == ACH_BEHIND;
     r->place = ACH_IN_FILE;
+    r->is_headless = false;
     if (!verify_date(r->text + FH_DATE_AT, &r->creation)) {
         r->creation = DAY_NONE;
     }
@@ -178,7 +182,7 @@ static bool file_header(struct ach_inbound *r, struct ach_item *out)
 static bool batch_header(struct ach_inbound *r, struct ach_item *out)
 {
     uint64_t odfi;
-    bool is_due = r->place == ACH_IN_FILE;
+    bool is_due = r->place == ACH_IN_FILE || (r->is_headless && r->place != ACH_IN_BATCH);
     memcpy(r->header, r->text, sizeof r->header);
     r->place = ACH_IN_BATCH;
     r->batch_offset = r->offset;
@@ -204,7 +208,7 @@ static bool batch_control(struct ach_inbound *r, struct ach_item *out)
     bool is_due = r->place == ACH_IN_BATCH;
     bool is_right = DIGITS(r->text, BC_COUNT, &count) && count == r->records_count;
     bool is_skipped = r->is_skipped;
-    r->place = ACH_IN_FILE;
+    r->place = r->is_headless ? ACH_BEHIND : ACH_IN_FILE;
     r->is_skipped = false;
     if (!is_due) {
         return tell(r, out, ACH_RULE_ORDER, 1, "a batch control record has no batch header");
@@ -216,7 +220,7 @@ static bool batch_control(struct ach_inbound *r, struct ach_item *out)
 
 static bool file_control(struct ach_inbound *r, struct ach_item *out)
 {
-    bool is_due = r->place == ACH_IN_FILE;
+    bool is_due = r->place == ACH_IN_FILE || (r->is_headless && r->place == ACH_BEHIND);
     bool is_filler = is_all(r->text, '9');
     r->place = ACH_BEHIND;
     if (is_filler) {
@@ -264,7 +268,10 @@ static bool addenda(struct ach_inbound *r, struct ach_item *out)
 static bool first_record(struct ach_inbound *r, struct ach_item *out)
 {
     r->is_begun = true;
-    r->is_other = memcmp(r->text, "101", 3) != 0;
+    uint64_t odfi;
+    r->is_headless =
+        r->takes_bank_variants && memcmp(r->text, "52", 2) == 0 && DIGITS(r->text, BH_ODFI, &odfi);
+    r->is_other = memcmp(r->text, "101", 3) != 0 && !r->is_headless;
     return r->is_other &&
            tell(
                r, out, ACH_RULE_FILE_HEADER, 1,
@@ -331,10 +338,24 @@ static void look_again(struct ach_inbound *r, struct span data)
     r->size = 0;
 }
 
+/* A place cannot name a batch at offset 0, so the first batch of a file without a header is read from its front. */
+static void resume_first_batch(struct ach_inbound *r, struct span front)
+{
+    struct ach_inbound first;
+    ach_inbound_begin(&first);
+    first.takes_bank_variants = true;
+    look_again(&first, front);
+    memcpy(r->header, first.header, sizeof r->header);
+    r->place = first.place;
+    r->is_passed = first.is_passed;
+    r->is_skipped = first.is_skipped;
+}
+
 void ach_inbound_resume(struct ach_inbound *r, const struct inbound_place *place, struct span front,
                         struct span batch)
 {
     ach_inbound_begin(r);
+    r->takes_bank_variants = (place->marks & MARK_HEADLESS) != 0;
     if (place->line == 0) {
         return;
     }
@@ -352,6 +373,10 @@ void ach_inbound_resume(struct ach_inbound *r, const struct inbound_place *place
     r->next_offset = place->offset;
     r->line = place->line;
     r->records_count = place->records;
+    r->is_headless = (place->marks & MARK_HEADLESS) != 0;
+    if (r->is_headless && r->place != ACH_BEHIND && place->batch == 0) {
+        resume_first_batch(r, front);
+    }
 }
 
 bool ach_inbound_next(struct ach_inbound *r, struct span *data, bool is_last, struct ach_item *out)

@@ -48,7 +48,9 @@ struct ach_item {
     uint32_t original_rdfi; /* Eight digits; 0: not told. */
     struct day death;       /* NONE: not told. */
     struct span text;       /* What the bank adds; or the corrected data (ach_correct()). */
-    uint64_t return_trace;  /* DISHONORED, CONTESTED: of the return; 0: not told. */
+    struct span
+        reject; /* PASSED: the code, such as "REJ06030", of an entry of ours that the bank has rejected. */
+    uint64_t return_trace; /* DISHONORED, CONTESTED: of the return; 0: not told. */
 };
 
 struct ach_fault {
@@ -71,7 +73,10 @@ struct ach_inbound {
     uint64_t line, offset, next_offset;
     bool has_record; /* It is whole, and waits to be looked at. */
     bool has_no_ends, is_begun, is_other, is_over, is_strange, is_skipped;
-    int place; /* ACH_BEFORE to ACH_BEHIND (check.h). */
+    /* Read batches without a file header, and entries that the bank marks as rejected. The caller sets it, as strict. */
+    bool takes_bank_variants;
+    bool is_headless; /* The batches have no file header, so the file may end behind any of them. */
+    int place;        /* ACH_BEFORE to ACH_BEHIND (check.h). */
     struct day creation;
     uint8_t header[ACH_RECORD_SIZE]; /* Of the batch. */
     uint64_t batch_offset;           /* Of that header; 0: in no batch. */

@@ -150,9 +150,30 @@ static void judge_slips(struct ach_inbound *r)
     }
 }
 
+/* Some banks send a rejected entry back with REJ and five digits in place of the trace number's first eight. */
+static bool take_reject(struct ach_inbound *r, struct ach_item *out)
+{
+    enum { CODE_SIZE = 8 };
+    const uint8_t *trace = r->entry + ED_TRACE_AT;
+    uint64_t code, sequence;
+    if (!r->takes_bank_variants || r->fault.line != r->entry_line || r->fault.rule != ACH_RULE_TRACE ||
+        memcmp(trace, "REJ", 3) != 0 || !check_digits(trace + 3, CODE_SIZE - 3, &code) ||
+        !check_digits(trace + CODE_SIZE, ED_TRACE_SIZE - CODE_SIZE, &sequence)) {
+        return false;
+    }
+    out->kind = ITEM_PASSED;
+    out->reject = span_of(trace, CODE_SIZE);
+    out->original_trace = out->odfi * ((uint64_t)TRACE_SEQUENCE_MAX + 1) + sequence;
+    out->original_rdfi = out->rdfi;
+    return true;
+}
+
 void inbound_entry(struct ach_inbound *r, struct ach_item *out)
 {
     entry_fields(r, out);
+    if (take_reject(r, out)) {
+        return;
+    }
     judge_slips(r);
     out->kind = ITEM_ENTRY;
     if (r->addenda_line != 0) {

@@ -80,6 +80,19 @@ static bool is_equal(const struct sha256 *a, const struct sha256 *b)
     return memcmp(a, b, sizeof *a) == 0;
 }
 
+struct sha256 inbound_unread(void)
+{
+    struct sha256 unread;
+    memset(&unread, 0xff, sizeof unread);
+    return unread;
+}
+
+bool inbound_is_unread(const struct sha256 *sha256)
+{
+    const struct sha256 unread = inbound_unread();
+    return is_equal(sha256, &unread);
+}
+
 /* --- Its end ------------------------------------------------------------------------------------ */
 
 /* One that ends with the command that began it was never work. */
@@ -138,6 +151,25 @@ static enum sg_err create(struct apply *a, struct inbound_row *f)
     f->by = c->by;
     a->result.file = f->number;
     return mark_number(a, key_inbound_name(f->dir, f->name), f->number);
+}
+
+static bool is_announced(const struct apply *a, const struct inbound_row *f)
+{
+    return a->command->level >= LEVEL_READ_ONCE && f->state == INBOUND_FETCHING &&
+           inbound_is_unread(&f->sha256) && f->stored_bytes == 0;
+}
+
+/* The announced row gets what the leader has learned about its file. */
+static void take_over(struct apply *a, struct inbound_row *f)
+{
+    const struct command *c = a->command;
+    f->begun_ms = c->time_ms;
+    f->kind = c->inbound.kind;
+    f->size_bytes = c->inbound.size_bytes;
+    f->changed_ms = c->inbound.changed_ms;
+    f->sha256 = c->inbound.sha256;
+    f->is_packed = c->inbound.is_packed;
+    a->result.file = f->number;
 }
 
 static enum sg_err tell_same(struct apply *a, const struct inbound_row *f)
@@ -208,8 +240,15 @@ static enum sg_err begin(struct apply *a)
             a->counters.inbound_bytes >> 20);
     }
     struct inbound_row f = {.state = INBOUND_FETCHING, .same_as = first};
-    err = old.number != 0 ? leave_behind(a, &old) : SG_OK;
-    err = err == SG_OK ? create(a, &f) : err;
+    if (is_announced(a, &old)) {
+        f = old;
+        f.same_as = first;
+        take_over(a, &f);
+        err = SG_OK;
+    } else {
+        err = old.number != 0 ? leave_behind(a, &old) : SG_OK;
+        err = err == SG_OK ? create(a, &f) : err;
+    }
     if (err == SG_OK && !is_same) {
         err = store_mark(a->rows, key_number(TABLE_INBOUND_WORK, f.number), SPAN_NONE);
         return err == SG_OK ? put(a, &f) : err;
@@ -285,6 +324,9 @@ static enum sg_err stored(struct apply *a, struct inbound_row *f)
     f->state = INBOUND_STORED;
     err = put(a, f);
     err = err == SG_OK ? mark_number(a, key_inbound_content(&f->sha256), f->number) : err;
+    if (err == SG_OK && a->command->level >= LEVEL_READ_ONCE && a->command->inbound.reason.n > 0) {
+        return inbound_failed(a, f, a->command->inbound.reason);
+    }
     return err == SG_OK ? apply_event(a, EVENT_INBOUND_STORED, f->name,
                                       EVENT_FIELDS(event_number("number", f->number),
                                                    event_number("size", f->size_bytes),
@@ -304,16 +346,25 @@ static enum sg_err never_begun(struct apply *a)
         return apply_refuse(a, SG_INVALID, "an inbound file needs a name, so nothing was recorded");
     }
     enum sg_err err = state_inbound_named(a->rows, c->inbound.dir, c->inbound.name, a->arena, &old);
-    if (err == SG_OK && old.state == INBOUND_FAILED && old.size_bytes == c->inbound.size_bytes &&
-        old.changed_ms == c->inbound.changed_ms) {
+    bool is_other_cause = c->level >= LEVEL_READ_ONCE &&
+                          inbound_is_unread(&old.sha256) != inbound_is_unread(&c->inbound.sha256);
+    if (err == SG_OK && old.state == INBOUND_FAILED && !is_other_cause &&
+        old.size_bytes == c->inbound.size_bytes && old.changed_ms == c->inbound.changed_ms) {
         a->result.file = old.number;
         return apply_same(a, "the inbound file is already marked as failed, so nothing changed");
     }
     if (err != SG_OK && err != SG_NOTFOUND) {
         return err;
     }
-    err = old.number != 0 && old.state == INBOUND_FETCHING ? leave_behind(a, &old) : SG_OK;
-    err = err == SG_OK ? create(a, &f) : err;
+    if (is_announced(a, &old)) {
+        old.reason = f.reason;
+        f = old;
+        take_over(a, &f);
+        err = SG_OK;
+    } else {
+        err = old.number != 0 && old.state == INBOUND_FETCHING ? leave_behind(a, &old) : SG_OK;
+        err = err == SG_OK ? create(a, &f) : err;
+    }
     err = err == SG_OK ? end(a, &f, INBOUND_FAILED) : err;
     return err == SG_OK ? tell_failed(a, &f) : err;
 }

@@ -9,11 +9,22 @@
  * there and have their SHA-256, and only then is the bank's copy touched. Who understands them
  * (RETURNS) asks for the next file that is stored, reads it from where it stands, and moves that
  * place on in the same command that applies what it has read: so each line is applied once,
- * whoever leads. */
+ * whoever leads.
+ *
+ * Opening a file can remove it from a read-once mailbox. So from LEVEL_READ_ONCE on, the leader announces a new file with
+ * a BEGIN that carries inbound_unread(). The next BEGIN or FAILED of that name takes over the row. If none comes, the row
+ * fails like any unfinished download. A STORED with a reason keeps the content and fails the file. */
 #ifndef SHARD_STATE_INBOUND_INBOUND_H
 #define SHARD_STATE_INBOUND_INBOUND_H
 
 #include "shard/state/state.h"
+
+/* The name of the row that reports an inbound directory which cannot be listed. A REMOVED says that it can be again. */
+#define INBOUND_DIRECTORY_NAME "."
+
+/* Return the value that stands for the SHA-256 of a file that has not been read and is to be tried again. */
+struct sha256 inbound_unread(void);
+bool inbound_is_unread(const struct sha256 *sha256);
 
 /* --- Questions: rows as in state.h ------------------------------------------------------------- */
 

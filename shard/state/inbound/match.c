@@ -278,8 +278,8 @@ static enum sg_err judge_twin(const struct matching *m, const struct command_ite
 static void note_told(struct matching *m, const struct command_item *i)
 {
     struct file_row *f = &m->file;
-    bool is_only_echoed =
-        m->a->command->level >= LEVEL_STATUS && i->kind == ITEM_ENTRY && (!f->is_told || f->is_only_echoed);
+    bool is_only_echoed = m->a->command->level >= LEVEL_STATUS &&
+                          (i->kind == ITEM_ENTRY || match_is_reject(i)) && (!f->is_told || f->is_only_echoed);
     m->has_changed = m->has_changed || !f->is_told || f->is_only_echoed != is_only_echoed;
     f->is_told = true;
     f->is_only_echoed = is_only_echoed;

@@ -11,6 +11,12 @@
 /* With which those of this shard's payments begin. */
 uint64_t match_odfi(const struct shard_settings *s);
 
+/* Return true if the bank has sent one of our entries back as rejected. From LEVEL_READ_ONCE on. */
+static inline bool match_is_reject(const struct command_item *i)
+{
+    return i->kind == ITEM_PASSED && i->why.n > 0;
+}
+
 /* What a person accepts although it is not as it should be. */
 enum match_forgiven { MATCH_STRICT, MATCH_BY_PERSON };
 

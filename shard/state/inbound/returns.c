@@ -30,6 +30,11 @@ const char *item_advice(const struct item_row *item)
         return "if your bank's return was correct, contest the dishonor within two banking days with "
                "'shardgate returns contest'. Otherwise, book it manually";
     }
+    if (item->fault == ITEM_FAULT_PERSON && match_is_reject(&item->item)) {
+        return "the payment was not made. Record that with 'shardgate files answer FILE --as rejected "
+               "--entries "
+               "ID', then requeue or cancel it";
+    }
     if (item->fault == ITEM_FAULT_OFFSET) {
         return item->item.kind == ITEM_RETURN
                    ? "funding failed: the bank returned the entry on the originator's offset account. The "

@@ -137,6 +137,20 @@ static bool is_same_account(struct span ours, struct span theirs)
     return at == ours.n;
 }
 
+static struct span without_zeros(struct span account)
+{
+    while (account.n > 1 && (account.p[0] == '0' || account.p[0] == ' ')) {
+        account = span_of(account.p + 1, account.n - 1);
+    }
+    return account;
+}
+
+/* Some banks fill the whole field with leading zeros. */
+static bool is_zero_filled(struct span ours, struct span theirs)
+{
+    return theirs.n == ACCOUNT_SIZE_MAX && is_same_account(without_zeros(ours), without_zeros(theirs));
+}
+
 /* How well a payment that had the item's trace number fits it. */
 enum likeness { LIKE_NOBODY, LIKE_BY_NUMBER, LIKE_BY_RECEIVER, LIKE_BY_CONTENT, LIKE_IN_ALL };
 
@@ -150,7 +164,9 @@ static enum sg_err compare(struct rows *r, const struct ach_item *item, struct c
     bool is_about_money = item->kind == ITEM_RETURN || item->kind == ITEM_ENTRY;
     enum sg_err err = out->seq == 0 ? SG_NOTFOUND : store_get_transfer(r, out->seq, &arena, &row);
     err = err == SG_OK ? store_content(r, &row, &arena, &t) : err;
-    out->is_other_account = err == SG_OK && item->account.n > 0 && !is_same_account(t.account, item->account);
+    out->is_other_account = err == SG_OK && item->account.n > 0 &&
+                            !is_same_account(t.account, item->account) &&
+                            !is_zero_filled(t.account, item->account);
     if (err != SG_OK || out->is_other_account || (out->rdfi != 0 && out->rdfi != t.rdfi.n / 10)) {
         *like = LIKE_BY_NUMBER;
     } else if (row.state == TRANSFER_CANCELLED ||
@@ -285,6 +301,10 @@ static enum sg_err take_item(struct returns_read *read, const struct ach_item *i
     }
     if (err == SG_OK && read->level >= LEVEL_STATUS) {
         err = item->kind == ITEM_CHANGE ? add_receiver(read, &out) : SG_OK;
+        if (item->reject.n > 0) {
+            out.why = span_str(arena_printf(read->arena, "the bank rejected this entry with code " SPAN_FMT,
+                                            SPAN_ARG(item->reject)));
+        }
         out.is_offset = is_offset && out.original_trace / TRACE_PREFIX == read->odfi;
         if (item->kind == ITEM_CHANGE && ach_correct(item->reason, item->text).is_unreadable) {
             out.why =
@@ -422,6 +442,7 @@ enum sg_err state_returns_next(struct rows *r, struct returns_reading *reading, 
     if (err == SG_OK && !is_text) {
         err = resume(&read, &f, &reader);
         reader.strict = s.shard.inbound_strict;
+        reader.takes_bank_variants = read.level >= LEVEL_READ_ONCE;
         err = err == SG_OK ? read_items(&read, &f, &reader) : err;
     }
     tracer_release(&read.tracer);

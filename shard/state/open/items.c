@@ -126,7 +126,8 @@ static enum sg_err check_inbound(struct rows *r, uint64_t number, struct arena *
     if (err == SG_OK && f.state == INBOUND_FAILED) {
         err = state_inbound_named(r, f.dir, f.name, a, &newest);
     }
-    return err == SG_OK && newest.number != number ? SG_NOTFOUND : err;
+    bool is_listed_again = err == SG_OK && f.removed_ms != 0 && span_is(f.name, INBOUND_DIRECTORY_NAME);
+    return err == SG_OK && (newest.number != number || is_listed_again) ? SG_NOTFOUND : err;
 }
 
 static enum sg_err check_report(struct rows *r, const struct open_item *item, struct arena *a)

@@ -29,6 +29,23 @@ struct job {
     uint64_t started_us;
 };
 
+/* A file that a READ has left open. */
+struct open_file {
+    struct open_file *next;
+    struct bank_agent *agent;
+    struct bank_server *server;
+    uint64_t ticket;
+    void *held; /* The carrier's connection. */
+    struct task expiry;
+};
+
+/* A ticket on its way to the agent's loop. */
+struct abandonment {
+    struct task task;
+    struct bank_agent *agent;
+    uint64_t ticket;
+};
+
 struct bank_agent {
     struct loop *loop;
     const struct bank_carrier *carrier;
@@ -37,6 +54,8 @@ struct bank_agent {
     size_t desks_count;
     struct turns turns;
     size_t pending_count;
+    struct open_file *open_files;
+    uint64_t last_ticket;
     struct task again; /* Some of those at work may stand still by then. */
 };
 
@@ -99,17 +118,69 @@ static void judge(struct bank_agent *a, struct bank_endpoint *e, const struct ba
     }
 }
 
-/* --- At work ------------------------------------------------------------------------- */
+/* --- Open files ------------------------------------------------------------------------ */
 
 static void pump(struct bank_agent *a);
+
+/* Invalidate a ticket and return its connection, or NULL if it has none. */
+static void *redeem(struct bank_agent *a, uint64_t ticket)
+{
+    for (struct open_file **at = &a->open_files; *at != NULL; at = &(*at)->next) {
+        struct open_file *f = *at;
+        if (f->ticket == ticket) {
+            void *held = f->held;
+            *at = f->next;
+            f->server->open_count--;
+            loop_cancel(a->loop, &f->expiry);
+            mem_free(f);
+            return held;
+        }
+    }
+    return NULL;
+}
+
+static void abandon(struct bank_agent *a, uint64_t ticket)
+{
+    void *held = redeem(a, ticket);
+    if (held != NULL) {
+        a->carrier->drop(a->carrier_impl, held);
+        pump(a);
+    }
+}
+
+static void on_expiry(struct task *t)
+{
+    const struct open_file *f = CONTAINER_OF(t, struct open_file, expiry);
+    abandon(f->agent, f->ticket);
+}
+
+static uint64_t issue_ticket(struct bank_agent *a, struct bank_server *server, void *held)
+{
+    struct open_file *f = mem_zalloc(1, sizeof *f);
+    *f = (struct open_file){.next = a->open_files,
+                            .agent = a,
+                            .server = server,
+                            .ticket = ++a->last_ticket,
+                            .held = held,
+                            .expiry.run = on_expiry};
+    a->open_files = f;
+    server->open_count++;
+    loop_after(a->loop, &f->expiry, INBOUND_OPEN_MS);
+    return f->ticket;
+}
+
+/* --- At work ------------------------------------------------------------------------- */
 
 static void job_done(struct bank_errand *x)
 {
     struct job *j = CONTAINER_OF(x, struct job, errand);
     struct bank_agent *a = j->desk->agent;
     struct bank_endpoint *e = j->turn.endpoint;
-    const struct bank_request *r = j->turn.request;
+    struct bank_request *r = j->turn.request;
     turns_end(&a->turns, &j->turn);
+    if (x->held != NULL) {
+        r->ticket = issue_ticket(a, e->server, x->held);
+    }
     if (!r->is_optional || known_is_reached(r)) {
         known_note(&e->known, r, loop_stamp(a->loop).clock_us - j->started_us, loop_now_ms(a->loop),
                    loop_wall_ms(a->loop));
@@ -127,7 +198,12 @@ static void job_done(struct bank_errand *x)
 static void start(struct bank_agent *a, struct job *j)
 {
     struct bank_request *r = j->turn.request;
-    if (known_answers(&j->turn.endpoint->known, r, loop_now_ms(a->loop))) {
+    j->errand.held = r->op == BANK_CLOSE ? redeem(a, r->ticket) : NULL;
+    bool is_expired = r->op == BANK_CLOSE && j->errand.held == NULL;
+    if (is_expired) {
+        r->answer = BANK_ABSENT;
+    }
+    if (is_expired || known_answers(&j->turn.endpoint->known, r, loop_now_ms(a->loop))) {
         turns_end(&a->turns, &j->turn);
         job_back(j);
         return;
@@ -275,6 +351,24 @@ static void desk_cancel(void *impl)
     desk_hand_over(d, &d->close);
 }
 
+static void abandonment_run(struct task *t)
+{
+    struct abandonment *x = CONTAINER_OF(t, struct abandonment, task);
+    abandon(x->agent, x->ticket);
+    mem_free(x);
+}
+
+/* On the desk's loop. */
+static void desk_abandon(void *impl, uint64_t ticket)
+{
+    struct desk *d = impl;
+    if (!d->is_cancelled) { /* Otherwise the node is stopping, which ends every connection. */
+        struct abandonment *x = mem_zalloc(1, sizeof *x);
+        *x = (struct abandonment){.task.run = abandonment_run, .agent = d->agent, .ticket = ticket};
+        desk_hand_over(d, &x->task);
+    }
+}
+
 /* On the agent's loop, which is lane 0's. */
 static bool desk_report(void *impl, const struct endpoint_settings *e, struct bank_report *out)
 {
@@ -298,8 +392,11 @@ static bool desk_report(void *impl, const struct endpoint_settings *e, struct ba
     return true;
 }
 
-static const struct bank_ops desk_ops = {
-    .request = desk_request, .withdraw = desk_withdraw, .cancel = desk_cancel, .report = desk_report};
+static const struct bank_ops desk_ops = {.request = desk_request,
+                                         .withdraw = desk_withdraw,
+                                         .cancel = desk_cancel,
+                                         .report = desk_report,
+                                         .abandon = desk_abandon};
 
 struct bank_agent *bank_agent_new(struct loop *loop, const struct bank_carrier *carrier, void *impl)
 {
@@ -337,6 +434,9 @@ void bank_agent_free(struct bank_agent *a)
     while (a->turns.waiting != NULL) {
         turn = turns_take_back(&a->turns, a->turns.waiting, is_any, NULL);
         mem_free(job_of(turn));
+    }
+    while (a->open_files != NULL) {
+        (void)redeem(a, a->open_files->ticket); /* The carrier ends the connection. */
     }
     loop_cancel(a->loop, &a->again);
     a->carrier->free(a->carrier_impl);

@@ -23,6 +23,7 @@ struct carrier {
     const struct bank_node *node;
     struct idle *idle; /* The one used last comes first. */
     size_t idle_count;
+    struct idle *held; /* Each has an open file, and serves only the request that closes it. */
     size_t running_count;
     struct task sweep; /* Of idle connections; armed while there are some. */
 };
@@ -89,25 +90,58 @@ static void hang_up_done(struct work *w)
 }
 
 /* Takes it out of the list; its session is the caller's. */
-static void *idle_take(struct carrier *c, struct idle **at)
+static void *unlink_session(struct idle **at)
 {
     struct idle *i = *at;
     void *session = i->session;
     *at = i->next;
-    c->idle_count--;
     bytes_release(&i->login);
     bytes_release(&i->server);
     mem_free(i);
     return session;
 }
 
-static void idle_end(struct carrier *c, struct idle **at)
+static void *idle_take(struct carrier *c, struct idle **at)
+{
+    c->idle_count--;
+    return unlink_session(at);
+}
+
+static void end_session(struct carrier *c, struct idle **at)
 {
     struct hang_up *h = mem_zalloc(1, sizeof *h);
     h->work = (struct work){.run = hang_up_run, .done = hang_up_done};
     h->kind = (*at)->kind;
-    h->session = idle_take(c, at);
+    h->session = unlink_session(at);
     loop_elsewhere(c->loop, WORKER_BANK, &h->work);
+}
+
+static void idle_end(struct carrier *c, struct idle **at)
+{
+    c->idle_count--;
+    end_session(c, at);
+}
+
+static struct idle **find_held(struct carrier *c, const void *held)
+{
+    struct idle **at = &c->held;
+    while (*at != held) {
+        at = &(*at)->next;
+    }
+    return at;
+}
+
+static void session_hold(struct carrier *c, struct bank_errand *x)
+{
+    struct idle *i = mem_zalloc(1, sizeof *i);
+    *i = (struct idle){.next = c->held, .kind = x->kind, .session = x->session};
+    c->held = i;
+    x->held = i;
+}
+
+static void drop(void *impl, void *held)
+{
+    end_session(impl, find_held(impl, held));
 }
 
 static void sweep_run(struct task *t)
@@ -213,7 +247,9 @@ static void errand_done(struct work *w)
     struct bank_errand *x = CONTAINER_OF(w, struct bank_errand, work);
     struct carrier *c = x->carrier;
     c->running_count--;
-    if (x->session != NULL) {
+    if (x->session != NULL && x->request->is_open) {
+        session_hold(c, x);
+    } else if (x->session != NULL) {
         session_give(c, x);
     }
     bytes_release(&x->login);
@@ -233,7 +269,12 @@ static void carry(void *impl, struct bank_errand *x)
         struct bytes server = BYTES_NONE;
         (void)x->kind->server(x->request->endpoint, &server);
         x->kind->login(x->request->endpoint, &x->login);
-        session_take(c, x, span_bytes(&server));
+        if (x->held != NULL) {
+            x->session = unlink_session(find_held(c, x->held));
+            x->held = NULL;
+        } else {
+            session_take(c, x, span_bytes(&server));
+        }
         bytes_release(&server);
     }
     c->running_count++;
@@ -247,13 +288,18 @@ static void carrier_free(void *impl)
         const struct bank_kind *kind = c->idle->kind;
         kind->hang_up(idle_take(c, &c->idle));
     }
+    while (c->held != NULL) {
+        const struct bank_kind *kind = c->held->kind;
+        kind->hang_up(unlink_session(&c->held));
+    }
     loop_cancel(c->loop, &c->sweep);
     if (c->running_count == 0) { /* Else a worker that hangs still reads it, while the process ends. */
         mem_free(c);
     }
 }
 
-const struct bank_carrier carrier_real = {.describe = describe, .carry = carry, .free = carrier_free};
+const struct bank_carrier carrier_real = {
+    .describe = describe, .carry = carry, .drop = drop, .free = carrier_free};
 
 const struct bank_node bank_node_bare = {.name = "", .secrets_dir = ""};
 

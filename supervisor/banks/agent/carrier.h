@@ -14,7 +14,9 @@
 struct bank_errand {
     struct bank_request *request;
     void (*done)(struct bank_errand *x); /* On the agent's loop, never before carry() returns. */
-    struct work work;                    /* From here on the carrier's. */
+    /* A connection with an open file. The carrier sets it after a READ, and takes it back with a CLOSE or drop(). */
+    void *held;
+    struct work work; /* From here on the carrier's. */
     struct carrier *carrier;
     const struct bank_kind *kind;
     struct bytes login;
@@ -32,6 +34,8 @@ struct bank_carrier {
     /* Appends to way's keys. */
     void (*describe)(void *impl, const struct endpoint_settings *e, struct bank_way *way);
     void (*carry)(void *impl, struct bank_errand *x);
+    /* End a held connection without closing its file. */
+    void (*drop)(void *impl, void *held);
     /* No loop runs any more. Errands may be under way: a bank that hangs while the process ends. */
     void (*free)(void *impl);
 };

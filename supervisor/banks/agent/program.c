@@ -167,6 +167,7 @@ static void do_read(const struct visit *v)
     struct bank_request *r = v->request;
     const struct shardgate_file file = file_of(v);
     size_t wanted = bank_read_max(r);
+    size_t part = 0;
     size_t got = 0;
     if (v->e->read == NULL) {
         fail(r, BANK_FAILED,
@@ -174,15 +175,20 @@ static void do_read(const struct visit *v)
              "application that embeds this node");
         return;
     }
-    uint8_t *room = bytes_extend(&r->content, wanted + 1); /* One more tells whether there is more. */
-    if (!said(r, v->e->read(v->e->impl, &file, r->from, room, wanted + 1, &got, r->text)) ||
-        got > wanted + 1) {
-        bytes_release(&r->content);
-        r->answer = r->answer == BANK_OK ? BANK_DOUBT : r->answer;
-        return;
+    while (got == part && r->content.n <= wanted) {
+        uint64_t from = r->from + r->content.n;
+        part = wanted - r->content.n < BANK_PART_MAX_BYTES ? wanted - r->content.n : BANK_PART_MAX_BYTES;
+        part++; /* One more tells whether there is more. */
+        uint8_t *room = bytes_extend(&r->content, part);
+        if (!said(r, v->e->read(v->e->impl, &file, from, room, part, &got, r->text)) || got > part) {
+            bytes_release(&r->content);
+            r->answer = r->answer == BANK_OK ? BANK_DOUBT : r->answer;
+            return;
+        }
+        r->content.n -= part - got;
     }
-    r->content.n = got < wanted ? got : wanted;
-    r->is_cut = got > wanted;
+    r->is_cut = r->content.n > wanted;
+    r->content.n = r->is_cut ? wanted : r->content.n;
 }
 
 /* --- The probe ---------------------------------------------------------------------------------- */
@@ -279,6 +285,7 @@ static void act(const struct visit *v)
         break;
     case BANK_ENCRYPT: /* Not asked of an endpoint (carrier.c). */
     case BANK_UNPACK:
+    case BANK_CLOSE: /* No file stays open. */
     case BANK_OPS:
         break;
     }

@@ -184,12 +184,14 @@ static bool is_limited_write(const struct bank_request *r)
 static struct turn **startable(struct bank_endpoint *e)
 {
     const struct bank_server *s = e->server;
-    bool is_full = s->running_count >= s->connections_max && !FAULT_BUG("server-limit-ignored");
-    if (is_full || (turns_is_on_trial(e) && e->running_count > 0)) {
+    bool is_full =
+        s->running_count + s->open_count >= s->connections_max && !FAULT_BUG("server-limit-ignored");
+    if ((is_full && s->open_count == 0) || (turns_is_on_trial(e) && e->running_count > 0)) {
         return NULL;
     }
     for (struct turn **at = &e->head; *at != NULL; at = &(*at)->next) {
-        if (!(s->is_writing && is_limited_write((*at)->request))) {
+        const struct bank_request *r = (*at)->request;
+        if (is_full ? r->op == BANK_CLOSE : !(s->is_writing && is_limited_write(r))) {
             return at;
         }
     }

@@ -26,6 +26,7 @@ struct bank_server {
     struct bytes key;
     uint64_t key_sum;
     unsigned pending_count, running_count;
+    unsigned open_count;      /* Connections that are held for an open file. They count as running. */
     unsigned connections_max; /* The least that those of its endpoints allow that have requests. */
     bool is_writing;          /* A file, under a rate limit. */
 };

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include <zip.h>
 #include <zlib.h>
 
 #include "supervisor/banks/common/gpg.h"
@@ -13,11 +14,11 @@
 #define TOO_LARGE "the archive expands to more than 256 MiB. Ask the bank to split it"
 #define CHUNK_BYTES (256u << 10)
 #define GZIP_BITS (16 + MAX_WBITS) /* As zlib's manual has it. */
-#define RAW_BITS (-MAX_WBITS)
 
 struct unpacking {
     struct bank_request *request;
     const struct bank_node *node;
+    bool is_signed; /* A layer around the current data has the bank's signature. */
     size_t taken_count, files_count, total_bytes;
 };
 
@@ -42,10 +43,10 @@ static bool is_filler(const z_stream *z)
     return i == z->avail_in;
 }
 
-static bool inflate_all(struct unpacking *u, struct span data, int bits, struct bytes *out)
+static bool inflate_all(struct unpacking *u, struct span data, struct bytes *out)
 {
     z_stream z = {.next_in = (Bytef *)(uintptr_t)data.p, .avail_in = (uInt)data.n};
-    int status = inflateInit2(&z, bits);
+    int status = inflateInit2(&z, GZIP_BITS);
     if (status != Z_OK) {
         return fail(u, "there is not enough memory to unpack the archive. Free up memory on this node");
     }
@@ -54,7 +55,7 @@ static bool inflate_all(struct unpacking *u, struct span data, int bits, struct 
         z.avail_out = CHUNK_BYTES;
         status = inflate(&z, Z_NO_FLUSH);
         out->n -= z.avail_out;
-        if (status == Z_STREAM_END && bits == GZIP_BITS && !is_filler(&z)) {
+        if (status == Z_STREAM_END && !is_filler(&z)) {
             status = inflateReset(&z); /* gzip files may stand in a row. */
         }
     } while (status == Z_OK && out->n + u->total_bytes <= INBOUND_SIZE_MAX_BYTES);
@@ -69,102 +70,81 @@ static bool inflate_all(struct unpacking *u, struct span data, int bits, struct 
 static bool take_gzip(struct unpacking *u, const char *name, struct span data, unsigned steps)
 {
     struct bytes out = BYTES_NONE;
-    bool good = inflate_all(u, data, GZIP_BITS, &out) && take(u, name, span_bytes(&out), steps);
+    bool good = inflate_all(u, data, &out) && take(u, name, span_bytes(&out), steps);
     bytes_release(&out);
     return good;
 }
 
-/* --- zip: APPNOTE.TXT 4.3 ------------------------------------------------------------------------- */
+/* --- zip ---------------------------------------------------------------------------------------- */
 
-#define END_SIZE 22
-#define ENTRY_SIZE 46
-#define LOCAL_SIZE 30
-enum { METHOD_STORED = 0, METHOD_DEFLATED = 8 };
-
-static uint32_t le(const uint8_t *p, size_t n)
+static bool fail_zip(const struct unpacking *u, zip_error_t *error)
 {
-    uint32_t out = 0;
-    while (n > 0) {
-        out = out << 8 | p[--n];
-    }
-    return out;
-}
-
-/* The list of all files stands at the end, behind it only a comment. */
-static const uint8_t *find_end(struct span zip)
-{
-    for (size_t back = END_SIZE; back <= zip.n && back <= END_SIZE + UINT16_MAX; back++) {
-        const uint8_t *p = zip.p + zip.n - back;
-        if (memcmp(p, "PK\5\6", 4) == 0) {
-            return p;
-        }
-    }
-    return NULL;
-}
-
-/* entry: of the list. */
-static bool take_entry(struct unpacking *u, struct span zip, const uint8_t *entry, unsigned steps)
-{
-    char name[BANK_NAME_SIZE];
-    struct bytes out = BYTES_NONE;
-    uint32_t method = le(entry + 10, 2), crc = le(entry + 16, 4), size = le(entry + 20, 4),
-             at = le(entry + 42, 4);
-    struct span path = span_of(entry + ENTRY_SIZE, le(entry + 28, 2));
-    if (path.n == 0 || path.p[path.n - 1] == '/') {
-        return true; /* A directory. */
-    }
-    for (size_t i = 0; i < path.n; i++) {
-        if (path.p[i] == '/' || path.p[i] == '\\') {
-            path = span_of(path.p + i + 1, path.n - i - 1);
-            i = SIZE_MAX;
-        }
-    }
-    (void)span_cstr(path, name, sizeof name);
-    if ((le(entry + 8, 2) & 1u) != 0) {
+    char why[BANK_TEXT_SIZE];
+    int code = zip_error_code_zip(error);
+    if (code == ZIP_ER_NOPASSWD || code == ZIP_ER_ENCRNOTSUPP) {
         return fail(u, "the archive is password protected. Ask the bank for an unprotected archive, or for "
                        "OpenPGP encryption (setting decrypt)");
     }
-    bool fits = zip.n >= LOCAL_SIZE && at <= zip.n - LOCAL_SIZE && memcmp(zip.p + at, "PK\3\4", 4) == 0;
-    size_t from = fits ? at + LOCAL_SIZE + le(zip.p + at + 26, 2) + le(zip.p + at + 28, 2) : zip.n;
-    if (!fits || from > zip.n || size > zip.n - from ||
-        (method != METHOD_STORED && method != METHOD_DEFLATED)) {
-        return fail(u, "the archive is damaged or has an unsupported format. Ask the bank for gzip");
+    if (code == ZIP_ER_COMPNOTSUPP) {
+        return fail(u,
+                    "the archive uses an unsupported compression method. Ask the bank for deflate or gzip");
     }
-    struct span data = span_of(zip.p + from, size);
-    if (method == METHOD_DEFLATED) {
-        if (!inflate_all(u, data, RAW_BITS, &out)) {
-            bytes_release(&out);
-            return false;
-        }
-        data = span_bytes(&out);
+    (void)snprintf(why, sizeof why, "the archive is damaged or truncated (%.100s). Ask the bank to resend it",
+                   zip_error_strerror(error));
+    return fail(u, why);
+}
+
+/* The library checks the CRC when it reaches the end. The size that the archive states is not trusted. */
+static bool read_entry(struct unpacking *u, zip_t *zip, zip_uint64_t index, struct bytes *out)
+{
+    zip_file_t *file = zip_fopen_index(zip, index, 0);
+    zip_int64_t n = 1;
+    if (file == NULL) {
+        return fail_zip(u, zip_get_error(zip));
     }
-    bool is_same = crc32(0, data.p, (uInt)data.n) == crc;
-    bool good =
-        is_same ? take(u, name, data, steps) : fail(u, "the archive is damaged. Ask the bank to resend it");
+    while (n > 0 && out->n + u->total_bytes <= INBOUND_SIZE_MAX_BYTES) {
+        n = zip_fread(file, bytes_extend(out, CHUNK_BYTES), CHUNK_BYTES);
+        out->n -= CHUNK_BYTES - (n > 0 ? (size_t)n : 0);
+    }
+    bool good = n == 0 || (n > 0 ? fail(u, TOO_LARGE) : fail_zip(u, zip_file_get_error(file)));
+    (void)zip_fclose(file);
+    return good;
+}
+
+static bool take_entry(struct unpacking *u, zip_t *zip, zip_uint64_t index, unsigned steps)
+{
+    struct bytes out = BYTES_NONE;
+    const char *name = zip_get_name(zip, index, ZIP_FL_ENC_RAW);
+    if (name == NULL) {
+        return fail_zip(u, zip_get_error(zip));
+    }
+    for (const char *slash; (slash = strpbrk(name, "/\\")) != NULL;) {
+        name = slash + 1;
+    }
+    bool good = read_entry(u, zip, index, &out);
+    bool is_directory = name[0] == '\0' && out.n == 0;
+    good = good && (is_directory || take(u, name, span_bytes(&out), steps));
     bytes_release(&out);
     return good;
 }
 
-static bool take_zip(struct unpacking *u, struct span zip, unsigned steps)
+static bool take_zip(struct unpacking *u, struct span data, unsigned steps)
 {
-    const uint8_t *end = find_end(zip);
-    uint32_t count = end == NULL ? 0 : le(end + 10, 2);
-    size_t at = end == NULL ? 0 : le(end + 16, 4);
-    if (end == NULL) {
-        return fail(u, "the archive is truncated. Ask the bank to resend it");
+    zip_error_t error;
+    zip_error_init(&error);
+    zip_source_t *source = zip_source_buffer_create(data.p, data.n, 0, &error);
+    zip_t *zip = source != NULL ? zip_open_from_source(source, ZIP_RDONLY, &error) : NULL;
+    bool good = zip != NULL || fail_zip(u, &error);
+    zip_error_fini(&error);
+    if (zip == NULL) {
+        zip_source_free(source);
+        return false;
     }
-    for (uint32_t i = 0; i < count; i++) {
-        size_t left = at <= zip.n ? zip.n - at : 0;
-        const uint8_t *entry = zip.p + at;
-        if (left < ENTRY_SIZE || memcmp(entry, "PK\1\2", 4) != 0 || le(entry + 28, 2) > left - ENTRY_SIZE) {
-            return fail(u, "the archive is damaged. Ask the bank to resend it");
-        }
-        if (!take_entry(u, zip, entry, steps)) {
-            return false;
-        }
-        at += ENTRY_SIZE + le(entry + 28, 2) + le(entry + 30, 2) + le(entry + 32, 2);
+    for (zip_int64_t i = 0; good && i < zip_get_num_entries(zip, 0); i++) {
+        good = take_entry(u, zip, (zip_uint64_t)i, steps);
     }
-    return true;
+    zip_discard(zip);
+    return good;
 }
 
 /* --- Any of them -------------------------------------------------------------------------------------- */
@@ -172,15 +152,17 @@ static bool take_zip(struct unpacking *u, struct span zip, unsigned steps)
 static bool take_encrypted(struct unpacking *u, const char *name, struct span data, unsigned steps)
 {
     const struct bank_request *r = u->request;
-    struct bytes out = BYTES_NONE;
-    char why[BANK_TEXT_SIZE];
-    bool good =
-        r->dir.n == 0
-            ? fail(u,
-                   "the file is encrypted, but its inbound directory has no 'decrypt' setting with your keys")
-            : gpg_decrypt(r->endpoint, r->dir, u->node, data, &out, why, sizeof why) || fail(u, why);
-    good = good && take(u, name, span_bytes(&out), steps);
-    bytes_release(&out);
+    struct gpg_opened opened = {.is_signed = u->is_signed};
+    const bool was_signed = u->is_signed;
+    if (r->inbound == NULL || r->inbound->decrypt.n == 0) {
+        return fail(
+            u, "the file is encrypted, but its inbound directory has no 'decrypt' setting with your keys");
+    }
+    bool good = gpg_open(r, u->node, data, &opened) || fail(u, opened.why);
+    u->is_signed = opened.is_signed;
+    good = good && take(u, name, span_bytes(&opened.content), steps);
+    u->is_signed = was_signed;
+    bytes_release(&opened.content);
     return good;
 }
 
@@ -201,6 +183,11 @@ static bool take(struct unpacking *u, const char *name, struct span data, unsign
     }
     if (bank_is_message(data)) {
         return take_encrypted(u, name, data, steps + 1);
+    }
+    if (u->request->inbound != NULL && u->request->inbound->signed_by_count > 0 && !u->is_signed) {
+        return fail(u,
+                    "the file is not signed, but its inbound directory has signed_by. It may not be from the "
+                    "bank. Ask the bank whether it sent the file, and to sign it");
     }
     u->files_count++;
     u->total_bytes += data.n;

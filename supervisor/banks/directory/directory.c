@@ -477,6 +477,7 @@ static void act(struct visit *v)
         break;
     case BANK_ENCRYPT: /* Not asked of an endpoint (carrier.c). */
     case BANK_UNPACK:
+    case BANK_CLOSE: /* No file stays open. */
         break;
     case BANK_LIST:
         directory_list(v->request, dir_of(v, v->request->place), path_of(v, v->request->place));
@@ -505,6 +506,7 @@ void directory_execute_within(const struct allowed *allowed, struct bank_request
     if (visit_begin(&v)) {
         act(&v);
     }
+    r->is_entry_fault = r->place == BANK_INBOUND; /* Uploads do not depend on an inbound directory. */
     visit_end(&v);
 }
 

@@ -35,13 +35,13 @@ void directory_stat(struct bank_request *r, int in, const char *path)
 }
 
 /* Links count as files: what they lead to is not looked at. */
-static bool is_listed(int dir, const struct dirent *e)
+static bool is_directory(int dir, const struct dirent *e)
 {
     struct stat st;
     if (e->d_type != DT_UNKNOWN) {
-        return e->d_type != DT_DIR;
+        return e->d_type == DT_DIR;
     }
-    return fstatat(dir, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 && !S_ISDIR(st.st_mode);
+    return fstatat(dir, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(st.st_mode);
 }
 
 void directory_list(struct bank_request *r, int in, const char *path)
@@ -55,7 +55,9 @@ void directory_list(struct bank_request *r, int in, const char *path)
     bank_list_begin(r);
     if (dir != NULL) {
         while ((errno = 0, e = readdir(dir)) != NULL && seen++ < BANK_VISITS_MAX) {
-            if (is_listed(fd, e)) {
+            if (is_directory(fd, e)) {
+                bank_list_add_directory(r, span_str(e->d_name));
+            } else {
                 bank_list_add(r, span_str(e->d_name));
             }
         }

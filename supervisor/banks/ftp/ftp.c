@@ -44,6 +44,7 @@ void ftp_execute(struct bank_request *r, void **session, const struct bank_node 
     w.line = x != NULL ? x->line : ftp_line_open(&r->endpoint->ftp, node, r->text, sizeof r->text);
     if (w.line != NULL) {
         ftp_work(&w);
+        r->is_entry_fault |= r->place == BANK_INBOUND && ftp_visit_is_connected(&w);
     }
     if (w.line != NULL && !ftp_line_stands(w.line)) {
         ftp_line_close(w.line);

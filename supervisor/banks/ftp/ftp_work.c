@@ -214,6 +214,7 @@ static void do_read(struct ftp_visit *w)
     if (!ftp_is_done(&reply) && !r->is_cut) { /* Cut off by us: that is all that is wanted. */
         bytes_release(&r->content);
         ftp_visit_say(w, BANK_FAILED, &reply, "cannot read a file in", ftp_visit_dir(w, r->place));
+        r->is_entry_fault = r->place == BANK_INBOUND && reply.code >= 450; /* A refusal ends the line. */
     }
 }
 
@@ -279,7 +280,8 @@ void ftp_work(struct ftp_visit *w)
             r->changed_ms = ftp_is_done(&reply) ? ftp_time_read(reply.text) : 0;
         } else if (r->answer == BANK_DOUBT && r->place == BANK_INBOUND && ftp_visit_is_connected(w)) {
             struct ftp_reply reply = ftp_visit_ask(w, "CWD", r->place, r->name);
-            r->answer = ftp_is_done(&reply) ? BANK_ABSENT : BANK_DOUBT; /* A directory is no file. */
+            r->is_directory = ftp_is_done(&reply);
+            r->answer = r->is_directory ? BANK_ABSENT : BANK_DOUBT;
         }
         break;
     case BANK_PROBE:
@@ -297,6 +299,7 @@ void ftp_work(struct ftp_visit *w)
         break;
     case BANK_ENCRYPT: /* Not asked of an endpoint (carrier.c). */
     case BANK_UNPACK:
+    case BANK_CLOSE: /* FTP cannot leave a file open. */
     case BANK_OPS:
         break;
     }

@@ -52,6 +52,11 @@ enum sftp_extension {
 
 struct sftp_call;
 
+struct sftp_handle {
+    uint8_t p[SFTP_HANDLE_SIZE_MAX];
+    uint32_t n;
+};
+
 struct sftp {
     struct sftp_stream stream;
     struct sftp_call *calls; /* Sent and not answered, in order. */
@@ -64,11 +69,8 @@ struct sftp {
     char text[SFTP_TEXT_SIZE]; /* Of the last status that was not SFTP_OK: the server's words, printable.
                                 * Of SFTP_BROKEN: ours. */
     struct bytes out, in;
-};
-
-struct sftp_handle {
-    uint8_t p[SFTP_HANDLE_SIZE_MAX];
-    uint32_t n;
+    bool has_open_file; /* A read has left open_file open for a later request. */
+    struct sftp_handle open_file;
 };
 
 struct sftp_attrs {

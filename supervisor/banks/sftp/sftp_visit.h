@@ -48,6 +48,11 @@ bool sftp_visit_flushes_files(const struct sftp_visit *w);
 /* By the best rename that the server has; only an atomic one where the sender relies on it. */
 enum sftp_status sftp_visit_rename(struct sftp_visit *w, const char *from, const char *to);
 
+/* Answer BANK_LIST, BANK_READ and BANK_CLOSE. */
+void sftp_visit_list(struct sftp_visit *w);
+void sftp_visit_read(struct sftp_visit *w);
+void sftp_visit_close(struct sftp_visit *w);
+
 /* BANK_CREATE with BANK_WRITE, and BANK_PROBE; both answer the request. The probe executes its
  * test upload with upload_step. */
 void sftp_visit_create(struct sftp_visit *w);

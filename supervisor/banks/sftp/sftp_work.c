@@ -140,62 +140,6 @@ static void upload_step(struct sftp_visit *w)
     }
 }
 
-static void list_take(void *arg, struct span name, bool is_dir)
-{
-    struct sftp_visit *w = arg;
-    w->request->is_cut = ++w->seen_count > BANK_VISITS_MAX;
-    if (!is_dir) {
-        one_folder_list_add(w->request, name);
-    }
-}
-
-static void do_list(struct sftp_visit *w)
-{
-    struct bank_request *r = w->request;
-    struct sftp_handle h;
-    enum sftp_status status = sftp_open_dir(w->s, sftp_visit_dir(w, r->place), &h);
-    if (status == SFTP_OK) {
-        bank_list_begin(r);
-        while (!r->is_cut && (status = sftp_read_dir(w->s, &h, list_take, w)) == SFTP_OK) {
-        }
-        if (sftp_close(w->s, &h) == SFTP_BROKEN) {
-            status = SFTP_BROKEN;
-        }
-    }
-    if (status != SFTP_OK && status != SFTP_EOF) {
-        bank_list_drop(r);
-        sftp_visit_say(w, BANK_FAILED, status, "cannot list", sftp_visit_dir(w, r->place));
-        return;
-    }
-    bank_list_end(r);
-    r->answer = BANK_OK;
-}
-
-static void do_read(struct sftp_visit *w)
-{
-    struct bank_request *r = w->request;
-    char path[SFTP_VISIT_PATH_SIZE];
-    struct sftp_handle h;
-    size_t wanted = bank_read_max(r);
-    size_t got = 0;
-    sftp_visit_path(w, r->place, r->name, path);
-    enum sftp_status status = sftp_open(w->s, path, &h);
-    if (status == SFTP_OK) {
-        uint8_t *room = bytes_extend(&r->content, wanted + 1);
-        status = sftp_read(w->s, &h, r->from, room, wanted + 1, &got);
-        r->content.n = got < wanted ? got : wanted;
-        enum sftp_status closed = sftp_close(w->s, &h);
-        status = status == SFTP_OK ? closed : status;
-    }
-    if (status != SFTP_OK) { /* "No such file" may be the directory: the next look tells. */
-        bytes_release(&r->content);
-        sftp_visit_say(w, BANK_FAILED, status, "cannot read a file in", sftp_visit_dir(w, r->place));
-        return;
-    }
-    r->is_cut = got > wanted;
-    r->answer = BANK_OK;
-}
-
 /* --- One request ----------------------------------------------------------------------------------------- */
 
 static bool is_file_name(const char *name)
@@ -241,10 +185,13 @@ void sftp_work(struct bank_request *r, struct sftp *s)
         sftp_visit_probe(&w, upload_step);
         break;
     case BANK_LIST:
-        do_list(&w);
+        sftp_visit_list(&w);
         break;
     case BANK_READ:
-        do_read(&w);
+        sftp_visit_read(&w);
+        break;
+    case BANK_CLOSE:
+        sftp_visit_close(&w);
         break;
     case BANK_KEYS:    /* Asked before there is a connection to work on (sftp.c). */
     case BANK_ENCRYPT: /* Not asked of an endpoint (carrier.c). */
@@ -252,6 +199,7 @@ void sftp_work(struct bank_request *r, struct sftp *s)
     case BANK_OPS:
         break;
     }
+    r->is_entry_fault = r->place == BANK_INBOUND && !s->is_broken;
     if (s->is_broken) { /* Whatever came before it broke. */
         r->answer = r->answer == BANK_OK ? BANK_OK : BANK_DOUBT;
     }

@@ -25,6 +25,7 @@ static const char *op_name(enum bank_op op)
         [BANK_SYNC] = "flush",    [BANK_REMOVE] = "remove",   [BANK_PROBE] = "probe",
         [BANK_WRITE] = "deliver", [BANK_LIST] = "list",       [BANK_READ] = "read",
         [BANK_KEYS] = "keys",     [BANK_ENCRYPT] = "encrypt", [BANK_UNPACK] = "unpack",
+        [BANK_CLOSE] = "close",
     };
     return names[op];
 }

@@ -54,6 +54,42 @@ static void test_names(void **state)
     }
 }
 
+static void test_inbound_names(void **state)
+{
+    static const struct {
+        const char *name, *label;
+        enum bank_entry kind;
+    } names[] = {
+        {"Return 12-28.ach", "Return 12-28.ach", BANK_ENTRY_FILE},
+        {"RETURNS.ACH", "RETURNS.ACH", BANK_ENTRY_FILE},
+        {"r\303\251t.ach", "r%C3%A9t.ach", BANK_ENTRY_FILE},
+        {"a\r\nb.ach", "a%0D%0Ab.ach", BANK_ENTRY_UNUSABLE},
+        {"../a.ach", "..%2Fa.ach", BANK_ENTRY_UNUSABLE},
+    };
+    char label[BANK_NAME_SIZE];
+    char text[256];
+    struct bank_request r = {.op = BANK_LIST, .place = BANK_INBOUND, .name = "*.ach"};
+    (void)state;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        bank_list_add(&r, span_str(names[i].name));
+        assert_int_equal(r.names_count, 1);
+        assert_int_equal(r.names[0].kind, names[i].kind);
+        bank_name_label(span_str(r.names[0].text), label);
+        assert_string_equal(label, names[i].label);
+        bank_list_drop(&r);
+    }
+    for (int i = 0; i < 2; i++) { /* Long names that differ only at the end stay apart. */
+        (void)snprintf(text, sizeof text, "%0200d.ach", i);
+        bank_list_add(&r, span_str(text));
+        assert_int_equal(r.names[i].kind, BANK_ENTRY_UNUSABLE);
+    }
+    assert_string_not_equal(r.names[0].text, r.names[1].text);
+    bank_list_add(&r, span_str("notes.txt"));
+    assert_int_equal(r.unmatched_count, 1);
+    assert_string_equal(r.unmatched.text, "notes.txt");
+    bank_list_drop(&r);
+}
+
 /* Whatever order the server has, pages have each name once, ascending. */
 static void test_pages(void **state)
 {
@@ -93,6 +129,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_names),
+        cmocka_unit_test(test_inbound_names),
         cmocka_unit_test(test_pages),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -174,7 +174,8 @@ static void test_empty_and_half_ones(void **state)
     world_put(w, BANK_INBOUND, "R1", "");
     world_put(w, BANK_INBOUND, "R2", ach(false));
     world_run(w, 10 * MINUTE_MS);
-    assert_int_equal(look(w, 1, NULL), 0);
+    assert_int_equal(look(w, 1, NULL), INBOUND_FETCHING); /* R2, which was opened. */
+    assert_int_equal(look(w, 2, NULL), 0);
     world_run(w, 30 * MINUTE_MS);
     assert_int_equal(look(w, 1, NULL), INBOUND_FAILED);
     assert_int_equal(look(w, 2, NULL), INBOUND_FAILED);
@@ -182,7 +183,7 @@ static void test_empty_and_half_ones(void **state)
     (void)world_elect(w); /* Who knows it, too. */
     world_run(w, 60 * MINUTE_MS);
     assert_int_equal(world_events(w, "inbound.failed"), 2);
-    struct command c = {.kind = COMMAND_INBOUND, .inbound = {.step = INBOUND_STEP_RETRY, .number = 2}};
+    struct command c = {.kind = COMMAND_INBOUND, .inbound = {.step = INBOUND_STEP_RETRY, .number = 1}};
     assert_int_equal(world_apply(w, &c), SG_OK);
     duties_told(&w->current->duties, COMMAND_INBOUND);
     world_put(w, BANK_INBOUND, "R1", ach(true));
@@ -236,8 +237,8 @@ static void test_the_next_leader_goes_on(void **state)
         assert_int_equal(look(w, 2, NULL), 0);
         assert_int_equal(world_events(w, "inbound.stored"), 1);
         assert_null(world_find(w, BANK_INBOUND, "R1"));
-        /* BEGIN, three pieces, two that were lost with their leader, STORED, REMOVED, and what stands in it. */
-        assert_in_range(w->proposed_count - w->reviews_count, 7, 11);
+        /* Two BEGINs, three pieces, two that were lost with their leader, STORED, REMOVED, and what stands in it. */
+        assert_in_range(w->proposed_count - w->reviews_count, 8, 12);
         world_free(w);
     }
 }
@@ -317,32 +318,213 @@ static void test_half_way_for_hours(void **state)
     world_free(w);
 }
 
-/* Behind its first part, and nobody can see it: size and time stay. */
-static enum world_verdict rewrite(struct world *w, const struct world_leader *l, const struct bank_request *r)
+/* --- Mailboxes that deliver a file once -------------------------------------------------------- */
+
+static struct world *world_with_mailbox(enum world_mailbox mailbox)
 {
-    struct world_file *f = world_find(w, BANK_INBOUND, "R1");
-    (void)l;
-    if (f != NULL && r->op == BANK_READ && r->from > 0) {
-        memset(f->content.p, 'b', f->content.n);
-    }
-    return WORLD_RUN;
+    struct world *w = world_with_inbound(false, NULL);
+    w->mailbox = mailbox;
+    return w;
 }
 
-static void test_one_that_changes_unseen(void **state)
+static void test_a_large_file_is_read_in_one_pass(void **state)
 {
-    struct world *w = world_with_inbound(true, NULL);
     char *text = mem_zalloc(1, BANK_PART_MAX_BYTES + 1000);
     (void)state;
-    w->on_request = rewrite;
-    (void)world_elect(w);
-    world_put(w, BANK_INBOUND, "R1", memset(text, 'a', BANK_PART_MAX_BYTES + 999));
-    world_run(w, 5 * MINUTE_MS);
-    assert_int_equal(look(w, 1, NULL), INBOUND_FAILED);
-    assert_int_equal(look(w, 2, NULL), INBOUND_STORED); /* And only then the bank's copy went. */
-    assert_null(world_find(w, BANK_INBOUND, "R1"));
+    memset(text, 'a', BANK_PART_MAX_BYTES + 999);
+    for (enum world_mailbox m = WORLD_KEEPS; m <= WORLD_REMOVES_AT_OPEN; m++) {
+        struct world *w = world_with_mailbox(m);
+        (void)world_elect(w);
+        world_put(w, BANK_INBOUND, "R1", text);
+        world_run(w, 5 * MINUTE_MS);
+        assert_int_equal(look(w, 1, text), INBOUND_STORED);
+        assert_int_equal(w->reads_count, 1);
+        assert_int_equal(w->closes_count, m == WORLD_REMOVES_AT_CLOSE);
+        world_put(w, BANK_INBOUND, "R1", "the next day's");
+        world_run(w, 5 * MINUTE_MS);
+        assert_int_equal(look(w, 2, "the next day's"), INBOUND_STORED);
+        assert_int_equal(world_events(w, "inbound.changed"), m == WORLD_KEEPS);
+        world_free(w);
+    }
     mem_free(text);
+}
+
+static void test_a_file_is_closed_after_a_majority_has_it(void **state)
+{
+    struct world *w = world_with_mailbox(WORLD_REMOVES_AT_CLOSE);
+    (void)state;
+    w->confirms_upto = 0;
+    (void)world_elect(w);
+    world_put(w, BANK_INBOUND, "R1", "abc");
+    world_run(w, 2 * MINUTE_MS);
+    assert_int_equal(look(w, 1, "abc"), INBOUND_STORED);
+    assert_int_equal(w->closes_count, 0);
+    w->confirms_upto = UINT64_MAX;
+    duties_confirmed(&w->current->duties);
+    world_run(w, SECOND_MS);
+    assert_int_equal(w->closes_count, 1);
     world_free(w);
 }
+
+/* A mailbox that waits for the CLOSE loses nothing. One that does not loses the file, and that is reported. */
+static void test_the_leader_dies_with_a_file_open(void **state)
+{
+    static const char *const moments[] = {"inbound.read", "inbound.begun", "inbound.piece"};
+    (void)state;
+    if (!world_has_faults()) {
+        skip();
+    }
+    for (size_t i = 0; i < 2 * sizeof moments / sizeof *moments; i++) {
+        bool is_lost = i % 2 == 1;
+        struct world *w = world_with_mailbox(is_lost ? WORLD_REMOVES_AT_OPEN : WORLD_REMOVES_AT_CLOSE);
+        w->kill_at = moments[i / 2];
+        (void)world_elect(w);
+        world_put(w, BANK_INBOUND, "R1", large('k'));
+        world_run(w, 2 * MINUTE_MS);
+        assert_null(w->current);
+        (void)world_elect(w);
+        world_run(w, 65 * MINUTE_MS);
+        assert_int_equal(look(w, 1, is_lost ? NULL : large('k')), is_lost ? INBOUND_FAILED : INBOUND_STORED);
+        assert_int_equal(look(w, 2, NULL), 0);
+        assert_int_equal(world_events(w, "inbound.failed"), is_lost);
+        world_free(w);
+    }
+}
+
+static void test_an_incomplete_file_is_not_closed(void **state)
+{
+    struct world *w = world_with_mailbox(WORLD_REMOVES_AT_CLOSE);
+    (void)state;
+    (void)world_elect(w);
+    world_put(w, BANK_INBOUND, "R1", ach(false));
+    world_run(w, 5 * MINUTE_MS);
+    assert_int_equal(w->reads_count, 1);
+    assert_int_equal(w->closes_count, 0);
+    world_put(w, BANK_INBOUND, "R1", ach(true));
+    world_run(w, 2 * MINUTE_MS);
+    assert_int_equal(look(w, 1, ach(true)), INBOUND_STORED);
+    assert_int_equal(world_events(w, "inbound.failed"), 0);
+    world_free(w);
+}
+
+static void test_an_incomplete_file_that_vanishes_is_kept(void **state)
+{
+    struct world *w = world_with_mailbox(WORLD_REMOVES_AT_OPEN);
+    struct command retry = {.kind = COMMAND_INBOUND, .inbound = {.step = INBOUND_STEP_RETRY, .number = 1}};
+    (void)state;
+    (void)world_elect(w);
+    world_put(w, BANK_INBOUND, "R1", ach(false));
+    world_run(w, 7 * SECOND_MS);
+    assert_int_equal(w->reads_count, 1);
+    world_apply_settings(w, 3); /* New settings do not make the leader forget it. */
+    assert_int_equal(duty_settings_load(&w->current->duties.env), SG_OK);
+    world_run(w, MINUTE_MS);
+    assert_int_equal(look(w, 1, ach(false)), INBOUND_FAILED);
+    assert_int_equal(world_events(w, "inbound.failed"), 1);
+    assert_int_equal(world_apply(w, &retry), SG_OK);
+    assert_int_equal(look(w, 1, ach(false)), INBOUND_STORED);
+    world_free(w);
+}
+
+static enum world_verdict lose_the_content(struct world *w, const struct world_leader *l,
+                                           const struct bank_request *r)
+{
+    (void)w;
+    (void)l;
+    return r->op == BANK_READ && strcmp(r->name, "R1") == 0 ? WORLD_RUN_UNHEARD : WORLD_RUN;
+}
+
+static void test_a_file_that_vanishes_unread_is_reported(void **state)
+{
+    struct world *w = world_with_mailbox(WORLD_REMOVES_AT_OPEN);
+    (void)state;
+    w->on_request = lose_the_content;
+    (void)world_elect(w);
+    world_put(w, BANK_INBOUND, "R1", "abc");
+    world_run(w, 2 * MINUTE_MS);
+    assert_int_equal(look(w, 1, NULL), INBOUND_FAILED);
+    assert_int_equal(look(w, 2, NULL), 0);
+    assert_int_equal(world_events(w, "inbound.failed"), 1);
+    world_free(w);
+}
+
+static enum sg_err refuse_after_a_read(struct world *w)
+{
+    return w->reads_count > 0 ? SG_BUSY : SG_OK;
+}
+
+static void test_a_file_outlasts_a_refused_commit(void **state)
+{
+    struct world *w = world_with_mailbox(WORLD_REMOVES_AT_OPEN);
+    (void)state;
+    (void)world_elect(w);
+    w->on_propose = refuse_after_a_read;
+    world_put(w, BANK_INBOUND, "R1", "abc");
+    world_run(w, MINUTE_MS);
+    assert_int_equal(look(w, 1, NULL), INBOUND_FETCHING);
+    w->on_propose = NULL;
+    world_run(w, 5 * MINUTE_MS);
+    assert_int_equal(look(w, 1, "abc"), INBOUND_STORED);
+    world_free(w);
+}
+
+/* --- Entries that cannot be fetched ------------------------------------------------------------- */
+
+static void test_each_entry_is_taken_or_reported_once(void **state)
+{
+    static const char *const taken[] = {"R 1.ach", "R\303\274ck.ach", "R\374ck.ach", "r-lower", "Rz"};
+    static const char *const reported[] = {"Ra\nb", "Rdenied", "daily"};
+    struct world *w = world_with_inbound(false, NULL);
+    (void)state;
+    for (size_t i = 0; i < 8; i++) {
+        const char *name = i < 5 ? taken[i] : reported[i - 5];
+        world_put(w, BANK_INBOUND, name, name);
+    }
+    world_find(w, BANK_INBOUND, "Rdenied")->is_unreadable = true;
+    world_find(w, BANK_INBOUND, "daily")->is_directory = true;
+    for (int leaders = 0; leaders < 2; leaders++) {
+        (void)world_elect(w);
+        world_run(w, 100 * MINUTE_MS);
+        assert_int_equal(world_events(w, "inbound.stored"), 5);
+        assert_int_equal(world_events(w, "inbound.failed"), 3);
+        assert_int_equal(look(w, 9, NULL), 0);
+    }
+    world_find(w, BANK_INBOUND, "Rdenied")->is_unreadable = false;
+    world_run(w, 2 * MINUTE_MS);
+    assert_int_equal(look(w, 9, "Rdenied"), INBOUND_STORED);
+    world_free(w);
+}
+
+static void test_a_file_that_breaks_the_connection_blocks_no_other(void **state)
+{
+    struct world *w = world_with_inbound(false, NULL);
+    (void)state;
+    w->on_request = lose_the_content;
+    (void)world_elect(w);
+    world_put(w, BANK_INBOUND, "R1", "abc");
+    world_put(w, BANK_INBOUND, "R2", "xyz");
+    world_run(w, MINUTE_MS);
+    assert_int_equal(look(w, 2, "xyz"), INBOUND_STORED);
+    world_free(w);
+}
+
+static void test_a_missing_directory_is_reported_once_for_each_outage(void **state)
+{
+    struct world *w = world_with_inbound(false, NULL);
+    (void)state;
+    (void)world_elect(w);
+    for (size_t outage = 1; outage <= 2; outage++) {
+        w->is_inbound_missing = true;
+        world_run(w, 30 * MINUTE_MS);
+        assert_int_equal(look(w, outage, NULL), INBOUND_FAILED);
+        assert_int_equal(world_events(w, "inbound.failed"), outage);
+        w->is_inbound_missing = false;
+        world_run(w, 10 * MINUTE_MS);
+    }
+    world_free(w);
+}
+
+/* --- Archives ----------------------------------------------------------------------------------- */
 
 /* What is in an archive becomes a file of its own, once, whenever its leader dies. */
 static void test_an_archive(void **state)
@@ -561,7 +743,16 @@ int main(void)
         cmocka_unit_test(test_the_next_day_without_times),
         cmocka_unit_test(test_a_directory_that_is_not_there),
         cmocka_unit_test(test_half_way_for_hours),
-        cmocka_unit_test(test_one_that_changes_unseen),
+        cmocka_unit_test(test_a_large_file_is_read_in_one_pass),
+        cmocka_unit_test(test_a_file_is_closed_after_a_majority_has_it),
+        cmocka_unit_test(test_the_leader_dies_with_a_file_open),
+        cmocka_unit_test(test_an_incomplete_file_is_not_closed),
+        cmocka_unit_test(test_an_incomplete_file_that_vanishes_is_kept),
+        cmocka_unit_test(test_a_file_that_vanishes_unread_is_reported),
+        cmocka_unit_test(test_a_file_outlasts_a_refused_commit),
+        cmocka_unit_test(test_each_entry_is_taken_or_reported_once),
+        cmocka_unit_test(test_a_file_that_breaks_the_connection_blocks_no_other),
+        cmocka_unit_test(test_a_missing_directory_is_reported_once_for_each_outage),
         cmocka_unit_test(test_an_archive),
         cmocka_unit_test(test_an_archive_and_new_settings),
         cmocka_unit_test(test_archives_come_before_the_next_look),

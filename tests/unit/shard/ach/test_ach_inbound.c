@@ -39,6 +39,7 @@ static void go_on(struct ach_inbound *r, struct span file, size_t end, struct sp
     struct inbound_place place = ach_inbound_place(r);
     ach_inbound_resume(r, &place, part(file, 0, ACH_INBOUND_FRONT_BYTES),
                        part(file, place.batch, ACH_INBOUND_FRONT_BYTES));
+    r->takes_bank_variants = true;
     *data = part(file, place.offset, end - (size_t)place.offset);
 }
 
@@ -62,6 +63,7 @@ static const char *items(struct span file, size_t piece, bool again, char out[20
     size_t n = 0;
     out[0] = '\0';
     ach_inbound_begin(&r);
+    r.takes_bank_variants = true;
     for (size_t at = 0; at < file.n || at == 0; at += piece) {
         bool is_last = file.n - at <= piece;
         size_t end = is_last ? file.n : at + piece;
@@ -122,6 +124,16 @@ static const struct {
     {"strange lines in a row are told once", HEADER "hello\nworld\n" BATCH ENTRY RETURN CONTROL("00002") END,
      "2.1 record-order; 5 return R03 122105270000001 152075; "},
     {"a file of another kind is told once", "name,amount\n1,2\n5,6\n", "1.1 file-header; "},
+    {"batches without a file header",
+     BATCH ENTRY RETURN ENTRY RETURN CONTROL("00004") CHANGES CHANGED CHANGE CONTROL("00002"),
+     "2 return R03 122105270000001 152075; 4 return R03 122105270000001 152075; 8 change C01 122105270000002 "
+     "0; "},
+    {"such a batch that is cut off", BATCH ENTRY RETURN,
+     "2 return R03 122105270000001 152075; 4.0 record-order; "},
+    {"an entry that the bank has rejected",
+     HEADER BATCH "6220210000214410023          0000152075EMP0001        MARIA LOPEZ             "
+                  "0REJ060300000001\n" CONTROL("00001") END,
+     "3 not_interpreted  91000010000001 152075; "},
     {"an empty file", "", "1.0 record-order; "},
     {"two files in one",
      HEADER BATCH ENTRY RETURN CONTROL("00002") END HEADER BATCH ENTRY RETURN CONTROL("00002") END,

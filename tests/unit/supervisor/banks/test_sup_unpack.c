@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "supervisor/banks/common/gpg.h"
 #include "supervisor/banks/common/unpack.h"
 #include "tests/support/gpg_home.h"
 #include "tests/support/test_dir.h"
@@ -30,14 +31,45 @@ static const char much[] =
     "data = open('same.zip', 'rb').read()\n"
     "end = data.rindex(b'PK\\5\\6')\n"
     "at = int.from_bytes(data[end + 16:end + 20], 'little')\n"
+    "size = (20 * (end - at)).to_bytes(4, 'little')\n"
     "count = (20).to_bytes(2, 'little')\n"
-    "data = data[:at] + 20 * data[at:end] + data[end:end + 8] + 2 * count + data[end + 12:]\n"
+    "data = data[:at] + 20 * data[at:end] + data[end:end + 8] + 2 * count + size + data[end + 16:]\n"
     "open('same.zip', 'wb').write(data)\n"
     "empty = b'PK\\3\\4' + bytes(26) + b'PK\\5\\6' + bytes(18)\n"
     "with zipfile.ZipFile('empty.zip', 'w') as z:\n"
     "    for i in range(500):\n"
     "        z.writestr(str(i), empty)\n"
     "END\n";
+
+/* The bank "bank" signs, "old" has a key with SHA-1 self-signatures, and "stranger" is unknown to us. */
+static const char signatures[] =
+    "umask 077; make bank '' never; make stranger '' never\n"
+    "o='--passphrase= --cert-digest-algo SHA1 --allow-weak-key-signatures'\n"
+    "g $o --quick-gen-key 'old <old@example.com>' rsa1024 sign,encr never\n"
+    "for k in bank other old; do g --export $k@ >keys/$k.pub; print $k@ | head -n 1 | tr -d '\\n' >$k.print; "
+    "done\n"
+    "cp keys/plain flat_ours\n"
+    "e='-r plain --encrypt'\n"
+    "g -u bank@ --sign $e --output signed.pgp RET.zip\n"
+    "g -u bank@ --sign --output only.pgp RET.ach\n"
+    "g -u bank@ --clearsign --output clear.asc RET.ach\n"
+    "g $e --output nested.pgp only.pgp\n"
+    "g -u bank@ -u stranger --sign $e --output both.pgp RET.ach\n"
+    "g -u stranger --sign $e --output stranger.pgp RET.ach\n"
+    "g -u stranger --sign --output stranger-only.pgp RET.ach\n"
+    "g -u other --sign $e --output unlisted.pgp RET.ach\n"
+    "g $o -u old@ --digest-algo SHA1 --sign $e --output old.pgp RET.ach\n"
+    "g --store --output literal.pgp RET.ach\n"
+    "sed s/9000001/9000002/ clear.asc >altered.asc\n"
+    "python3 -m zipfile -c mixed.zip only.pgp RET.ach\n"
+    "g -R plain --encrypt --output hidden.pgp RET.ach\n"
+    "g -R acme --armor --encrypt --output hidden.asc RET.ach\n"
+    "(cat RET.pgp; head -c 100 /dev/zero) >padded.pgp\n"
+    "(g -z 0 $e <LARGE.ach; head -c 100 /dev/zero) >streamed.pgp\n"
+    "(printf '\\357\\273\\277\\r\\n'; cat RET.asc) >marked.asc\n"
+    "head -c 150 RET.pgp >cut.pgp\n"
+    "python3 -c \"import zipfile; z = zipfile.ZipFile('64.zip', 'w'); zipfile.ZIP64_LIMIT = 1;"
+    " z.write('RET.ach'); z.close()\"\n";
 
 /* Keys of ours with a passphrase and without, one of somebody else, and files as banks make them. */
 static int set_up(void **state)
@@ -67,6 +99,7 @@ static int set_up(void **state)
                  "g -r acme --armor --output RET.asc --encrypt RET.zip\n"
                  "g -r other --output other.pgp --encrypt RET.ach\n");
     gpg_home_run(home, much);
+    gpg_home_run(home, signatures);
     return 0;
 }
 
@@ -93,13 +126,15 @@ static void read_file(const char *name, struct bytes *out)
 }
 
 static struct endpoint_settings endpoint;
+static struct inbound_settings inbound;
 
 static void run(const char *name, const char *keys, struct bank_request *r, struct bytes *data)
 {
     endpoint.gpg.passphrase = span_str("acme.pass");
+    inbound.decrypt = span_str(keys);
     read_file(name, data);
     *r = (struct bank_request){
-        .op = BANK_UNPACK, .endpoint = &endpoint, .dir = span_str(keys), .data = span_bytes(data)};
+        .op = BANK_UNPACK, .endpoint = &endpoint, .inbound = &inbound, .data = span_bytes(data)};
     unpack(r, &node);
 }
 
@@ -108,9 +143,20 @@ static void test_what_comes_out(void **state)
     static const struct {
         const char *file, *keys, *names; /* "" is one without a name. */
     } rows[] = {
-        {"RET.ach", "", "()"},           {"RET.ach.gz", "", "()"},  {"RET.zip", "", "(LARGE.ach)(B.ach)"},
-        {"stored.zip", "", "(RET.ach)"}, {"RET.pgp", "keys", "()"}, {"RET.asc", "keys", "(LARGE.ach)(B.ach)"},
+        {"RET.ach", "", "()"},
+        {"RET.ach.gz", "", "()"},
+        {"RET.zip", "", "(LARGE.ach)(B.ach)"},
+        {"stored.zip", "", "(RET.ach)"},
+        {"RET.pgp", "keys", "()"},
+        {"RET.asc", "keys", "(LARGE.ach)(B.ach)"},
         {"filled.gz", "", "()"},
+        {"64.zip", "", "(RET.ach)"},
+        {"hidden.pgp", "keys", "()"},
+        {"hidden.asc", "keys", "()"},
+        {"padded.pgp", "keys", "()"},
+        {"marked.asc", "keys", "(LARGE.ach)(B.ach)"},
+        {"RET.pgp", "flat", "()"},
+        {"stranger.pgp", "keys", "()"},
     };
     struct bytes large = BYTES_NONE;
     (void)state;
@@ -153,7 +199,8 @@ static void test_what_hinders(void **state)
         {"empty.zip", "", "more than 100 files"},
         {"RET.pgp", "", "no 'decrypt' setting with your keys"},
         {"RET.pgp", "nowhere", "the key directory nowhere"},
-        {"other.pgp", "keys", "cannot decrypt the file with the keys in keys"},
+        {"other.pgp", "keys", "cannot decrypt the file with the keys in keys: it is encrypted to key "},
+        {"cut.pgp", "keys", "damaged or truncated"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -165,6 +212,99 @@ static void test_what_hinders(void **state)
         }
         bytes_release(&data);
     }
+}
+
+static void test_padding_behind_partial_lengths(void **state)
+{
+    struct bytes data = BYTES_NONE, large = BYTES_NONE;
+    struct bank_request r;
+    struct bank_member m;
+    (void)state;
+    read_file("LARGE.ach", &large);
+    run("streamed.pgp", "keys", &r, &data);
+    struct span rest = span_bytes(&r.content);
+    assert_true(bank_member_next(&rest, &m));
+    assert_true(span_eq(m.data, span_bytes(&large)));
+    bytes_release(&r.content);
+    bytes_release(&data);
+    bytes_release(&large);
+}
+
+static void test_signed_by(void **state)
+{
+    static const struct {
+        const char *file, *signer;
+        bool is_legacy;
+        const char *part; /* Of the refusal; NULL: the file is taken. */
+    } rows[] = {
+        {"signed.pgp", "bank.print", false, NULL},
+        {"only.pgp", "bank.print", false, NULL},
+        {"clear.asc", "bank.print", false, NULL},
+        {"nested.pgp", "bank.print", false, NULL},
+        {"both.pgp", "bank.print", false, NULL},
+        {"RET.ach", "bank.print", false, "is not signed"},
+        {"RET.pgp", "bank.print", false, "is not signed"},
+        {"literal.pgp", "bank.print", false, "is not signed"},
+        {"mixed.zip", "bank.print", false, "is not signed"},
+        {"stranger.pgp", "bank.print", false, "is not in the decrypt directory"},
+        {"stranger-only.pgp", "bank.print", false, "is not in the decrypt directory"},
+        {"unlisted.pgp", "bank.print", false, "is not in signed_by"},
+        {"altered.asc", "bank.print", false, "may have been altered"},
+        {"old.pgp", "old.print", true, NULL},
+        {"old.pgp", "old.print", false, "SHA-1"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bytes data = BYTES_NONE, print = BYTES_NONE;
+        struct bank_request r;
+        read_file(rows[i].signer, &print);
+        struct span signer = span_bytes(&print);
+        inbound = (struct inbound_settings){
+            .signed_by = &signer, .signed_by_count = 1, .has_legacy_keys = rows[i].is_legacy};
+        run(rows[i].file, "keys", &r, &data);
+        inbound = (struct inbound_settings){.signed_by_count = 0};
+        bool is_right = rows[i].part == NULL ? r.answer == BANK_OK && r.content.n > 0
+                                             : r.answer == BANK_FAILED && r.content.n == 0 &&
+                                                   strstr(r.text, rows[i].part) != NULL;
+        if (!is_right) {
+            fail_msg("%s: %s", rows[i].file, r.text);
+        }
+        bytes_release(&r.content);
+        bytes_release(&data);
+        bytes_release(&print);
+    }
+}
+
+/* GnuPG reads what is encrypted to a legacy key, and finds the cipher and the file name. */
+static void test_encrypting_to_a_legacy_key(void **state)
+{
+    struct bytes print = BYTES_NONE;
+    char path[TEST_DIR_SIZE + 64];
+    (void)state;
+    read_file("old.print", &print);
+    struct span old = span_bytes(&print);
+    struct endpoint_settings e = {
+        .gpg = {.encrypt_to = &old, .encrypt_to_count = 1, .keys = span_str("keys")}};
+    struct bank_request r = {
+        .op = BANK_ENCRYPT, .endpoint = &e, .name = "PAY.ach.pgp", .is_named = true, .data = span_str(SMALL)};
+    gpg_encrypt(&r, &node);
+    assert_int_equal(r.answer, BANK_FAILED);
+    assert_non_null(strstr(r.text, "SHA-1"));
+    assert_non_null(strstr(r.text, "legacy_keys: true"));
+    e.gpg.has_legacy_keys = true;
+    e.gpg.cipher = GPG_3DES;
+    gpg_encrypt(&r, &node);
+    assert_int_equal(r.answer, BANK_OK);
+    (void)snprintf(path, sizeof path, "%s/sent.pgp", home);
+    FILE *f = fopen(path, "we");
+    assert_non_null(f);
+    assert_int_equal(fwrite(r.content.p, 1, r.content.n, f), r.content.n);
+    assert_int_equal(fclose(f), 0);
+    gpg_home_run(home, "g --status-file status --decrypt sent.pgp | cmp - RET.ach\n"
+                       "grep -q 'DECRYPTION_INFO 2 2' status\n"
+                       "grep -q 'PLAINTEXT .* PAY.ach$' status\n");
+    bytes_release(&r.content);
+    bytes_release(&print);
 }
 
 /* An archive may have more than files for us, and these are no reason to refuse it. */
@@ -214,6 +354,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_what_comes_out),
         cmocka_unit_test(test_what_hinders),
+        cmocka_unit_test(test_padding_behind_partial_lengths),
+        cmocka_unit_test(test_signed_by),
+        cmocka_unit_test(test_encrypting_to_a_legacy_key),
         cmocka_unit_test(test_what_is_encrypted),
         cmocka_unit_test(test_any_damage),
     };

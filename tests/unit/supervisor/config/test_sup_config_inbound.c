@@ -69,6 +69,12 @@ static void says_what_is_wrong(void **state)
         const char *yaml, *part; /* NULL: taken. */
     } rows[] = {
         {full, NULL},
+        {SHARD("[{dir: out, decrypt: k, legacy_keys: true, signed_by: "
+               "[eed8039f1f2a08527223c264f6dd8682b9b2ca46]}]"),
+         "not available before format version 3"},
+        {SHARD("[{dir: out, decrypt: k, signed_by: [B9B2CA46]}]"),
+         "signed_by: expected a full key fingerprint"},
+        {SHARD("[{dir: out, signed_by: [EED8039F1F2A08527223C264F6DD8682B9B2CA46]}]"), "Set decrypt"},
         {SHARD("[{dir: in}]"), "is used for outgoing files"},
         {SHARD("[{dir: st}]"), "is used for outgoing files"},
         {SHARD("[{dir: ./in/, after: delete}]"), "is used for outgoing files"},

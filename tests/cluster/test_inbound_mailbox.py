@@ -1,0 +1,102 @@
+"""No inbound file is lost or passed over: a mailbox that delivers each file once, odd entries, and the bank's signature."""
+
+import json
+import os
+
+import sshd
+from bank import Bank
+from gpg_keys import Keys
+from harness import A, B, Cluster, check, main, same, settings, until
+from vsftpd import Vsftpd
+
+
+def lay(place, name, data):
+    """The file appears whole."""
+    temporary = os.path.join(os.path.dirname(place), "new")
+    with open(temporary, "wb") as f:
+        f.write(data)
+    os.rename(temporary, os.path.join(place, name))
+
+
+def outbox(bank):
+    place = os.path.join(bank.dir, "outbox")
+    os.makedirs(place)
+    return place
+
+
+def states(c, aba):
+    """The newest file of each name counts."""
+    return {f["name"]: f["state"] for f in reversed(c.ask("inbound", "list", aba)["inbound"])}
+
+
+def row(c, aba, name):
+    return next(f for f in c.ask("inbound", "list", aba)["inbound"] if f["name"] == name)
+
+
+def test_a_read_once_mailbox_and_odd_entries():
+    """Shard A has an SFTP mailbox that allows one connection. Shard B has an FTP directory with entries that are no files."""
+    with Cluster(settings={"secrets_dir": "secrets"}) as c:
+        banks = {aba: Bank(c, aba) for aba in (A, B)}
+        mailbox, odd = outbox(banks[A]), outbox(banks[B])
+        with open(os.path.join(banks[A].dir, "faults.json"), "w", encoding="ascii") as f:
+            json.dump({"faults": [{"on": "close", "name": "/outbox/", "do": "extract"}]}, f)
+        script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "fault_sftp.py")
+        ssh, ftp = sshd.Sshd(c, sftp=f"/usr/bin/python3 {script} {banks[A].dir}"), Vsftpd(c)
+        os.makedirs(os.path.join(c.dir, "secrets"), mode=0o700)
+        for server, name in ((ssh, "key"), (ftp, "password"), (ftp, "server.crt")):
+            os.link(os.path.join(server.dir, name), os.path.join(c.dir, "secrets", name))
+
+        large = b"a line of a large report\n" * 180000  # Above BANK_PART_MAX_BYTES.
+        lay(mailbox, "large", large)
+        lay(mailbox, "Return 12-28 é.txt", b"any name\n")
+        lay(mailbox, "half", b"101 ".ljust(94) + b"\n" + b"5225".ljust(94) + b"\n")
+        lay(mailbox, "x" * 200, b"a long name\n")
+        for name in ("a.ret", "b\nc.ret", "y é.ret", "z.ret"):
+            lay(odd, name, name.encode())
+        os.symlink("nowhere", os.path.join(odd, "latest"))
+        for name in ("daily", "empty"):
+            os.makedirs(os.path.join(odd, name))
+        lay(odd, "daily/d.ret", b"in a subdirectory\n")
+
+        c.start()
+        c.run("upgrade", "finalize")
+        text = sshd.settings({A: ssh.endpoint(banks[A], connections=1), B: ftp.endpoint(c, banks[B])})
+        for aba, place in ((A, mailbox), (B, os.path.relpath(odd, c.dir))):
+            text = text.replace(f"    endpoint: bank-{aba}\n",
+                                f"    endpoint: bank-{aba}\n    inbound: [{{dir: {place}, kind: acks, every: 1s}}]\n")
+        c.apply(text)
+
+        until("the whole files are closed", lambda: sorted(os.listdir(mailbox)) == ["half", "x" * 200])
+        same(c.run("inbound", "get", A, row(c, A, "large")["id"]).stdout, large.decode(), "the large file")
+        check(states(c, A)["Return 12-28 %C3%A9.txt"] in ("stored", "done"), "any name is taken")
+        until("the long name is reported", lambda: [n for n, state in states(c, A).items() if n[0] == "x" and state == "failed"])
+        os.remove(os.path.join(mailbox, "half"))
+        until("the incomplete file is reported", lambda: states(c, A)["half"] == "failed")
+        same(len(c.run("inbound", "get", A, row(c, A, "half")["id"]).stdout), 190, "what arrived of it")
+
+        wanted = {"a.ret": "done", "b?c.ret": "failed", "daily": "failed", "latest": "failed", "y %C3%A9.ret": "done",
+                  "z.ret": "done"}
+        until("each entry is taken or reported", lambda: states(c, B) == wanted)
+
+
+def test_signed_by_and_a_missing_directory():
+    with Cluster() as c:
+        keys = Keys(c)
+        place = os.path.join(Bank(c, A).dir, "outbox")
+        c.start()
+        c.run("upgrade", "finalize")
+        c.apply(settings(A, more={"inbound": f"[{{dir: {place}, kind: acks, every: 1s, decrypt: keys, signed_by: [{keys.bank}]}}]"}))
+        until("status shows the missing directory", lambda: states(c, A) == {".": "failed"} and c.troubles())
+        os.makedirs(place)
+        c.wait_untroubled()
+
+        lay(place, "signed.pgp", keys.run("--local-user", "bank", "--sign", given=b"from the bank\n").stdout)
+        lay(place, "plain", b"from anyone\n")
+        wanted = {".": "failed", "signed.pgp": "done", "signed": "done", "plain": "failed"}
+        until("only the signed file counts", lambda: states(c, A) == wanted)
+        same(c.run("inbound", "get", A, row(c, A, "signed")["id"]).stdout, "from the bank\n", "its content")
+        check("is not signed" in c.run("inbound", "show", A, row(c, A, "plain")["id"]).stdout, "the cause is named")
+
+
+if __name__ == "__main__":
+    main()
