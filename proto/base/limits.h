@@ -532,6 +532,7 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 
 #define POST_TIMEOUT_MS 15000           /* Of one request to a receiver, with its answer. */
 #define POST_REPLY_MAX_BYTES (1u << 20) /* Of that. */
+#define POST_RETRY_AFTER_MAX_S 3600     /* The longest pause that a Retry-After header can ask for. */
 #define POSTS_AT_ONCE 4                 /* Of one node, to one address; its */
 #define POSTS_IDLE_MS 60000             /* connections are kept for the next ones so long. */
 #define POSTS_PAUSE_MS 1000             /* Nobody asks again so soon where there was no answer. */

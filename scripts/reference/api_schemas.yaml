@@ -725,7 +725,7 @@ WebhookList:
 
 gateway_record:
   keys:
-    id: text Always empty.
+    id: text The SHA-1 of a file or an entry, as achgateway computes it. Empty for other records.
 GatewayFileHeader:
   doc: A file header record.
   with: [gateway_record]
@@ -800,6 +800,9 @@ GatewayAddenda99:
     returnCode: text The return code.
     dateOfDeath: text The date of death, or empty.
     addendaInformation: text The addenda information.
+GatewayObject:
+  doc: An object with the keys that moov-io/ach gives it.
+  raw: {type: object}
 GatewayEntry:
   doc: An entry detail record with its addenda.
   with: [gateway_record]
@@ -814,10 +817,14 @@ GatewayEntry:
     discretionaryData: text The discretionary data.
     addendaRecordIndicator: int 1 if addenda follow.
     traceNumber: text The trace number.
-    category: (Forward|Return|NOC) The kind of entry.
+    category: (Forward|Return|NOC|DishonoredReturn|DishonoredReturnContested) The kind of entry.
     addenda05?: GatewayAddenda05[] Its payment-related information.
+    addenda02?: GatewayObject Its terminal information.
     addenda98?: GatewayAddenda98
+    addenda98Refused?: GatewayObject Its refusal of an NOC.
     addenda99?: GatewayAddenda99
+    addenda99Dishonored?: GatewayObject Its dishonor of a return.
+    addenda99Contested?: GatewayObject Its contest of a dishonored return.
 GatewayBatch:
   doc: A batch.
   keys:
@@ -830,16 +837,26 @@ GatewayFile:
   keys:
     fileHeader?: GatewayFileHeader
     batches: GatewayBatch[] Its batches.
-    IATBatches: nothing Always null.
+    IATBatches: GatewayObject[]? Its IAT batches.
+    ReturnEntries: GatewayBatch[]? Its batches with returns.
+    NotificationOfChange: GatewayBatch[]? Its batches with NOCs.
+    validateOpts: GatewayObject The options that moov-io/ach needs to decode it.
     fileControl?: GatewayFileControl
 GatewayInbound:
   doc: A file from the bank (ReturnFile, CorrectionFile, PrenoteFile, ReconciliationFile and IncomingFile).
   keys:
     filename: text Its name at the bank.
     file: GatewayFile? The whole file, or null if it is too large.
-    returns?: GatewayBatch[] The returned or reconciled entries.
+    returns?: GatewayBatch[] The returned entries. In a ReconciliationFile, a copy of `reconciliations`.
+    reconciliations?: GatewayBatch[] The reconciled entries.
     corrections?: GatewayBatch[] The NOCs.
     batches?: GatewayBatch[] The prenotes.
+GatewayReconciled:
+  doc: One entry of a reconciliation file (ReconciliationEntry).
+  keys:
+    filename: text The file's name at the bank.
+    batchHeader: GatewayBatchHeader
+    entry: GatewayEntry
 GatewayUploaded:
   doc: A submitted file has reached the bank (FileUploaded).
   keys:
@@ -869,11 +886,11 @@ GatewayInvalid:
     hostname: text The node that sent this event.
 GatewayEvent:
   doc: The event of the payload's type.
-  any: [GatewayUploaded, GatewayCancelled, GatewayInvalid, GatewayInbound]
+  any: [GatewayUploaded, GatewayCancelled, GatewayInvalid, GatewayInbound, GatewayReconciled]
 GatewayPayload:
   doc: One event in achgateway's format.
   keys:
-    type: (FileUploaded|FileCancellationResponse|InvalidQueueFile|ReturnFile|CorrectionFile|PrenoteFile|ReconciliationFile|IncomingFile) The event's type.
+    type: (FileUploaded|FileCancellationResponse|InvalidQueueFile|ReturnFile|CorrectionFile|PrenoteFile|ReconciliationFile|ReconciliationEntry|IncomingFile) The event's type.
     event: GatewayEvent
 
 # --- Shards ---------------------------------------------------------------------------------------------------------

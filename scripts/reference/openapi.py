@@ -79,7 +79,7 @@ WEBHOOKS = {
     "achgateway": ("achgatewayWebhook", "One event, for a webhook with form: achgateway", "GatewayPayload", None),
 }
 WEBHOOK_HEADERS = {
-    "webhook-id": "A digest of the payload.",
+    "webhook-id": "The message's ID. A retry of the same events repeats it.",
     "webhook-timestamp": "The Unix time of this delivery.",
     "webhook-signature": "The HMAC-SHA-256 signature, as Standard Webhooks defines it.",
 }

@@ -69,12 +69,13 @@ static void job_end(struct hook_job *j)
 
 /* --- What the log says of it ------------------------------------------------------------------- */
 
-static void try_again(struct hook_walk *w, const char *why)
+static void try_again(struct hook_walk *w, const char *why, uint64_t least_ms)
 {
     struct log_scope scope = duty_scope(w->hooks->env);
     w->tries++;
+    uint64_t wait_ms = duty_backoff_ms(w->hooks->env, w->tries);
     LOG(WEBHOOK_RETRY, &scope, "name=%s why=%s tries=%u", LOG_TEXT(w->name), LOG_TEXT(why), w->tries);
-    loop_after(w->hooks->env->loop, &w->timer, duty_backoff_ms(w->hooks->env, w->tries));
+    loop_after(w->hooks->env->loop, &w->timer, wait_ms > least_ms ? wait_ms : least_ms);
 }
 
 static void on_taken(void *owner, enum sg_err err, const struct command_result *result)
@@ -82,7 +83,7 @@ static void on_taken(void *owner, enum sg_err err, const struct command_result *
     struct hook_walk *w = owner;
     w->is_noted = false;
     if (err != SG_OK) {
-        try_again(w, sg_err_text(err));
+        try_again(w, sg_err_text(err), 0);
         return;
     }
     w->passed = result->err == SG_OK ? w->passed : 0; /* Refused: a person has reset it. */
@@ -181,11 +182,13 @@ static void on_answer(struct post *p)
         return;
     }
     size_t old = count_old(w, j);
-    try_again(w, p->text);
+    try_again(w, p->text, p->retry_after_ms);
+    /* Several long pauses would hide an outage for hours. */
+    bool is_failing = w->tries >= HOOK_FAILING_TRIES || p->retry_after_ms > UPLOAD_RETRY_MAX_MS;
     if (old > 0) {
         note(w, j, HOOK_GIVEN_UP, old == count ? j->found.last : j->found.events[old - 1].cursor, old,
              on_failing);
-    } else if (w->tries >= HOOK_FAILING_TRIES && j->row.failing_ms == 0) {
+    } else if (is_failing && j->row.failing_ms == 0) {
         note(w, j, HOOK_FAILING, 0, 0, on_failing);
     }
     job_end(j);
@@ -203,7 +206,7 @@ static enum sg_err find_receipts(struct hook_job *j, struct rows *rows)
         if (e->cursor < j->told_event) {
             continue; /* All of it was told before that one was begun, though the log does not say so yet. */
         }
-        err = state_receipts(rows, e, from, &j->arena, &j->receipts, &j->receipts_count, &next);
+        err = state_receipts(rows, j->hook, e, from, &j->arena, &j->receipts, &j->receipts_count, &next);
         if (err == SG_OK && (j->receipts_count > 0 || next != 0)) {
             j->found = (struct hook_events){.events = e, .count = 1, .last = e->cursor, .more = true};
             j->told_to = next;
@@ -244,6 +247,7 @@ static void send(struct hook_job *j)
                             .events_count = j->found.count,
                             .refs = j->refs,
                             .receipt = j->receipts_count > 0 ? &j->receipts[j->sent_count] : NULL,
+                            .taken_count = j->row.taken_count,
                             .done = on_answer};
     poster_send(j->env->poster, &j->post);
 }
@@ -258,7 +262,7 @@ static void job_found(struct work *work)
     } else if (j->err != SG_OK) {
         struct duty_env *e = j->env;
         enum sg_err err = j->err;
-        try_again(w, sg_err_text(err));
+        try_again(w, sg_err_text(err), 0);
         job_end(j);
         duty_judge(e, err, sg_err_text(err)); /* Last: it may end all duties. */
     } else if (j->is_silent || (j->found.count == 0 && j->found.last - j->row.cursor >= HOOK_PASSED_MAX)) {

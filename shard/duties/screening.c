@@ -187,6 +187,8 @@ static void on_answer(struct post *p)
     }
     if (!p->is_taken) {
         fail(s, p->text);
+        uint64_t asked_ms = loop_now_ms(s->env->loop) + p->retry_after_ms;
+        s->ask_ms = asked_ms > s->ask_ms ? asked_ms : s->ask_ms;
         if (s->tries >= SCREENING_DOWN_TRIES && !s->is_reported && s->env->level >= LEVEL_STATUS) {
             report_outage(s, j, p->text);
         }

@@ -32,8 +32,15 @@ enum receipt_kind {
     RECEIPT_PRENOTES,       /* of others, to accounts here; */
     RECEIPT_RECONCILIATION, /* our own entries once more, */
     RECEIPT_INCOMING,       /* or those of others. */
+    RECEIPT_ENTRY, /* One entry of a reconciliation file; its content is its batch header and its records. */
     RECEIPT_KINDS
 };
+
+/* Return achgateway's name for an event of this kind, such as "ReturnFile". */
+const char *receipt_type(enum receipt_kind kind);
+/* Return the kind with this name, or RECEIPT_KINDS if there is none. */
+enum receipt_kind receipt_kind_of(struct span type);
+
 struct receipt {
     enum receipt_kind kind;
     struct span file, shard_key; /* As its sender calls them. */
@@ -56,9 +63,12 @@ struct post {
     const struct receipt *receipt;   /* the same of one file, for who wants nothing else; NULL: none; */
     struct post_question *questions; /* or payments that it is asked about. */
     size_t questions_count;
+    /* Events that the receiver has accepted so far. It is the same for every retry, and greater after a reset. */
+    uint64_t taken_count;
     void (*done)(struct post *p);
     bool is_taken;             /* It said that it has all of it. Else it may, or may not. */
     char text[POST_TEXT_SIZE]; /* Then why, for people. */
+    uint32_t retry_after_ms;   /* Then also the pause that the receiver asks for; 0: none. */
 };
 
 struct poster {

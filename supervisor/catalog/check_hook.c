@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "shard/ports/poster.h"
 #include "shard/state/rows/event.h"
 #include "supervisor/catalog/check.h"
 
@@ -40,6 +41,31 @@ static enum sg_err check_way_to(struct judge *j, const struct hook_way *w, const
     return SG_OK;
 }
 
+static enum sg_err check_types(struct judge *j, const struct hook_settings *h, const char *what)
+{
+    char word[NAME_SIZE_MAX + 1];
+    if (h->types_count + h->incoming_also_count > 0 && h->form != HOOK_FORM_ACHGATEWAY) {
+        return judge_refuse(j, "%s: types and incoming_also need form: achgateway. Use kinds instead", what);
+    }
+    for (size_t i = 0; i < h->types_count; i++) {
+        if (receipt_kind_of(h->types[i]) == RECEIPT_KINDS) {
+            return judge_refuse(j,
+                                "%s: types: unknown type %s. Use an achgateway event type such as ReturnFile",
+                                what, span_cstr(h->types[i], word, sizeof word));
+        }
+    }
+    for (size_t i = 0; i < h->incoming_also_count; i++) {
+        enum receipt_kind kind = receipt_kind_of(h->incoming_also[i]);
+        if (kind < RECEIPT_RETURNS || kind > RECEIPT_RECONCILIATION) {
+            return judge_refuse(
+                j,
+                "%s: incoming_also: expected ReturnFile, CorrectionFile, PrenoteFile or ReconciliationFile",
+                what);
+        }
+    }
+    return SG_OK;
+}
+
 static enum sg_err check_hook(struct judge *j, const struct hook_settings *h)
 {
     char what[NAME_SIZE_MAX + 8];
@@ -71,7 +97,8 @@ static enum sg_err check_hook(struct judge *j, const struct hook_settings *h)
         (h->retry_for_ms < HOOK_RETRY_FOR_MIN_MS || h->retry_for_ms > HOOK_RETRY_FOR_MAX_MS)) {
         return judge_refuse(j, "%s: retry_for: must be from 1m to 2160h", what);
     }
-    return check_way_to(j, &h->way, what);
+    enum sg_err err = check_types(j, h, what);
+    return err == SG_OK ? check_way_to(j, &h->way, what) : err;
 }
 
 enum sg_err check_hooks(struct judge *j)

@@ -1,303 +1,250 @@
 #include "supervisor/input/ach_json.h"
 
-#include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <jansson.h>
+#include <strings.h>
 
 #include "shard/ach/format/put.h"
 #include "shard/ach/format/records.h"
+#include "shard/ach/format/text.h"
+#include "supervisor/input/moov_record.h"
 
-#define WHERE_SIZE 96
+#define SEQUENCES 10000000 /* Trace numbers of one originating DFI. */
+#define OFFSET_NAME "OFFSET"
 
 struct reading {
-    char *why; /* The first thing that is wrong. */
-    size_t why_size;
-    bool failed;
-    char where[WHERE_SIZE]; /* "batches[0].batchHeader" */
+    struct moov_reader json;
     struct bytes *out;
-    uint8_t record[ACH_RECORD_SIZE];
+    bool has_custom_traces;
 };
 
 struct sums {
     uint64_t lines, hash, debit, credit; /* Lines: entries and addenda. */
 };
 
-static void fail(struct reading *r, const char *member, const char *fmt, ...) PRINTF_LIKE(3, 4);
-static void fail(struct reading *r, const char *member, const char *fmt, ...)
+struct batch {
+    const struct moov_batch *layout;
+    uint8_t header[ACH_RECORD_SIZE];
+    uint64_t entries_count;
+    struct sums sums;
+};
+
+/* Read a field that holds only digits. */
+static uint64_t number_at(const uint8_t *p, size_t size)
 {
-    char text[160];
-    va_list args;
-    if (r->failed) {
-        return;
-    }
-    r->failed = true;
-    va_start(args, fmt);
-    (void)vsnprintf(text, sizeof text, fmt, args);
-    va_end(args);
-    (void)snprintf(r->why, r->why_size, "%s%s%s: %s", r->where, r->where[0] == '\0' ? "" : ".", member, text);
-}
-
-/* --- Members -------------------------------------------------------------------------------- */
-
-/* A text without the blanks that fill it, or a number in digits. A line end in it would begin a record of its own. */
-static struct span text_of(struct reading *r, const json_t *o, const char *member, char digits[24])
-{
-    const json_t *value = json_object_get(o, member);
-    struct span text = span_of(json_string_value(value), json_string_length(value));
-    if (json_is_integer(value)) {
-        (void)snprintf(digits, 24, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
-        return span_str(digits);
-    }
-    if (value != NULL && !json_is_string(value) && !json_is_null(value)) {
-        fail(r, member, "expected a string or an integer");
-    }
-    for (size_t i = 0; i < text.n; i++) {
-        if (text.p[i] < ' ' || text.p[i] > '~') {
-            fail(r, member, "only printable ASCII characters are allowed");
-            return SPAN_NONE;
-        }
-    }
-    while (text.n > 0 && text.p[text.n - 1] == ' ') {
-        text.n--;
-    }
-    return text;
-}
-
-enum fit { FIT_WHOLE, FIT_CUT };
-
-static void put(struct reading *r, const json_t *o, const char *member, enum ach_field_id id, enum fit fit)
-{
-    const struct ach_field *f = &ach_fields[id];
-    char digits[24];
-    struct span text = text_of(r, o, member, digits);
-    if (text.n > f->size && fit == FIT_WHOLE) {
-        fail(r, member, "too long; the character limit is %u", f->size);
-        return;
-    }
-    put_text(r->record + f->start - 1, f->size, span_of(text.p, text.n < f->size ? text.n : f->size));
-}
-
-/* Digits alone, filled with zeros. */
-static uint64_t put_number(struct reading *r, const json_t *o, const char *member, enum ach_field_id id,
-                           uint64_t otherwise)
-{
-    const struct ach_field *f = &ach_fields[id];
-    char digits[24];
-    struct span text = text_of(r, o, member, digits);
     uint64_t n = 0;
-    for (size_t i = 0; i < text.n; i++) {
-        if (text.p[i] < '0' || text.p[i] > '9' || text.n > f->size) {
-            fail(r, member, "expected only digits, and at most %u of them", f->size);
-            return 0;
-        }
-        n = n * 10 + (uint64_t)(text.p[i] - '0');
+    for (size_t i = 0; i < size; i++) {
+        n = n * 10 + (uint64_t)(p[i] & 0x0F);
     }
-    n = n == 0 ? otherwise : n;
-    put_digits(r->record + f->start - 1, f->size, n);
     return n;
 }
+#define NUMBER(record, field) number_at((record) + field##_AT, field##_SIZE)
 
-/* "231380104" stands behind a blank, as ten characters may. */
-static void put_bank(struct reading *r, const json_t *o, const char *member, enum ach_field_id id)
+static bool is_word(struct span text, const char *word)
 {
-    const struct ach_field *f = &ach_fields[id];
-    char digits[24];
-    struct span text = text_of(r, o, member, digits);
-    while (text.n > 0 && text.p[0] == ' ') {
-        text = span_of(text.p + 1, text.n - 1);
-    }
-    if (text.n == 0 || text.n > f->size) {
-        fail(r, member, "expected 1 to %u characters", f->size);
-        return;
-    }
-    put_text(r->record + f->start - 1 + f->size - text.n, text.n, text);
+    return text.n == strlen(word) && strncasecmp((const char *)text.p, word, text.n) == 0;
 }
-
-/* "181008", or "2018-10-08T00:00:00Z", of which those at from are meant. */
-static void put_time(struct reading *r, const json_t *o, const char *member, enum ach_field_id id,
-                     const uint8_t *from)
-{
-    const struct ach_field *f = &ach_fields[id];
-    char digits[24];
-    struct span text = text_of(r, o, member, digits);
-    bool is_long = text.n >= 20 && text.p[4] == '-' && text.p[10] == 'T';
-    if (text.n != 0 && text.n != f->size && !is_long) {
-        fail(r, member, "expected %u digits, or a timestamp such as 2026-11-30T14:00:00Z", f->size);
-        return;
-    }
-    for (size_t i = 0; i < f->size && text.n > 0; i++) {
-        r->record[f->start - 1 + i] = text.p[is_long ? from[i] : i];
-    }
-}
-
-static const uint8_t day_at[] = {2, 3, 5, 6, 8, 9};
-static const uint8_t clock_at[] = {11, 12, 14, 15};
 
 static void begin(struct reading *r, char type)
 {
-    memset(r->record, ' ', sizeof r->record);
-    r->record[0] = (uint8_t)type;
+    memset(r->json.record, ' ', sizeof r->json.record);
+    r->json.record[0] = (uint8_t)type;
 }
 
 static void end(struct reading *r)
 {
-    if (!r->failed) {
-        bytes_append(r->out, r->record, sizeof r->record);
+    if (!r->json.failed) {
+        bytes_append(r->out, r->json.record, sizeof r->json.record);
         bytes_append(r->out, "\n", 1);
     }
 }
 
-/* A record takes far more than what may stand for it in a list: "1,". */
-static void judge_part(struct reading *r, const json_t *o, const char *member)
+/* --- Entries ---------------------------------------------------------------------------------- */
+
+/* Return the entry's addenda of this type: a list, an object, or NULL. */
+static const json_t *addenda_of(struct reading *r, const json_t *entry, const struct moov_addenda *type)
 {
-    if (!json_is_object(o)) {
-        fail(r, member, "expected an object with this field, but found another kind of JSON value");
+    const json_t *found = (type->is_list ? moov_list : moov_get)(&r->json, entry, type->key);
+    if (json_array_size(found) == 0 && strcmp(type->code, "05") == 0) {
+        return moov_list(&r->json, entry, "addendum"); /* The key in early versions of moov. */
     }
+    if (found != NULL && type->category != NULL) {
+        moov_fail(
+            &r->json, type->key,
+            "this addenda type is not supported: Shardgate does not originate returns or NOCs. To dishonor a "
+            "return, run 'shardgate returns dishonor'");
+    }
+    return found;
 }
 
-/* --- Records ---------------------------------------------------------------------------------- */
-
-static void write_header(struct reading *r, const json_t *o)
+/* Return how many addenda records the entry has. With is_written, also write them. */
+static uint64_t walk_addenda(struct reading *r, const json_t *entry, bool is_written)
 {
-    (void)snprintf(r->where, sizeof r->where, "fileHeader");
-    begin(r, '1');
-    PUT_DIGITS(r->record, FH_PRIORITY, 1);
-    put_bank(r, o, "immediateDestination", ACH_FH_DESTINATION);
-    put_bank(r, o, "immediateOrigin", ACH_FH_ORIGIN);
-    put_time(r, o, "fileCreationDate", ACH_FH_DATE, day_at);
-    put_time(r, o, "fileCreationTime", ACH_FH_TIME, clock_at);
-    put(r, o, "fileIDModifier", ACH_FH_MODIFIER, FIT_WHOLE);
-    if (r->record[FH_MODIFIER_AT] == ' ') {
-        r->record[FH_MODIFIER_AT] = 'A';
-    }
-    PUT_DIGITS(r->record, FH_RECORD_SIZE, ACH_RECORD_SIZE);
-    PUT_DIGITS(r->record, FH_BLOCKING, ACH_BLOCKING_FACTOR);
-    PUT_DIGITS(r->record, FH_FORMAT, 1);
-    put(r, o, "immediateDestinationName", ACH_FH_DESTINATION_NAME, FIT_CUT);
-    put(r, o, "immediateOriginName", ACH_FH_ORIGIN_NAME, FIT_CUT);
-    put(r, o, "referenceCode", ACH_FH_REFERENCE, FIT_WHOLE);
-    end(r);
-}
-
-static void write_addenda(struct reading *r, const json_t *list, uint64_t trace)
-{
-    size_t i;
-    const json_t *one;
-    json_array_foreach(list, i, one)
-    {
-        judge_part(r, one, "paymentRelatedInformation");
-        begin(r, '7');
-        PUT_DIGITS(r->record, AD_CODE, 5);
-        put(r, one, "paymentRelatedInformation", ACH_AD_TEXT, FIT_WHOLE);
-        PUT_DIGITS(r->record, AD_SEQUENCE, i + 1);
-        PUT_DIGITS(r->record, AD_ENTRY, trace % 10000000);
-        end(r);
-    }
-}
-
-/* Entries of other classes than those that we build have addenda of their own forms. */
-static const json_t *addenda_of(struct reading *r, const json_t *o)
-{
-    static const char *const foreign[] = {"addenda02", "addenda98",          "addenda98Refused",
-                                          "addenda99", "addenda99Contested", "addenda99Dishonored"};
-    for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++) {
-        const json_t *one = json_object_get(o, foreign[i]);
-        if (one != NULL && !json_is_null(one)) {
-            fail(r, foreign[i], "this addenda type is not supported in JSON. Submit the file as NACHA text");
+    uint64_t count = 0;
+    for (const struct moov_addenda *type = moov_addenda; type->key != NULL; type++) {
+        const json_t *found = addenda_of(r, entry, type);
+        uint64_t before = count;
+        for (size_t i = 0; i < (type->is_list ? json_array_size(found) : 1) && !r->json.failed; i++) {
+            const json_t *one = type->is_list ? json_array_get(found, i) : found;
+            if (one == NULL || json_is_null(one)) {
+                continue;
+            }
+            count++;
+            if (is_written) {
+                r->json.place = count - before;
+                moov_record(&r->json, '7', type->fields, one);
+                memcpy(r->json.record + AD_CODE_AT, type->code, AD_CODE_SIZE);
+                end(r);
+            }
         }
     }
-    const json_t *list = json_object_get(o, "addenda05");
-    return json_array_size(list) > 0 ? list : json_object_get(o, "addendum"); /* Of earlier versions. */
+    return count;
 }
 
-static void write_entry(struct reading *r, const json_t *o, uint64_t first_trace, struct sums *s)
+/* The name field of a CTX or ATX entry starts with its number of addenda records, which clients may leave out. */
+static void put_addenda_count(uint8_t *record, const struct batch *b, uint64_t count)
 {
-    const json_t *addenda = addenda_of(r, o);
-    judge_part(r, o, "transactionCode");
-    begin(r, '6');
-    uint64_t code = put_number(r, o, "transactionCode", ACH_ED_CODE, 0);
-    s->hash += put_number(r, o, "RDFIIdentification", ACH_ED_RDFI, 0);
-    (void)put_number(r, o, "checkDigit", ACH_ED_CHECK, 0);
-    put(r, o, "DFIAccountNumber", ACH_ED_ACCOUNT, FIT_WHOLE);
-    uint64_t amount = put_number(r, o, "amount", ACH_ED_AMOUNT, 0);
-    put(r, o, "identificationNumber", ACH_ED_INDIVIDUAL_ID, FIT_WHOLE);
-    put(r, o, "individualName", ACH_ED_NAME, FIT_CUT);
-    put(r, o, "discretionaryData", ACH_ED_DISCRETIONARY, FIT_WHOLE);
-    PUT_DIGITS(r->record, ED_ADDENDA, json_array_size(addenda) > 0 ? 1 : 0);
-    uint64_t trace = put_number(r, o, "traceNumber", ACH_ED_TRACE, first_trace);
-    end(r);
-    write_addenda(r, addenda, trace);
-    *(code % 10 >= 5 ? &s->debit : &s->credit) += amount;
-    s->lines += 1 + json_array_size(addenda);
+    struct span sec = span_of(b->header + BH_SEC_AT, BH_SEC_SIZE);
+    if ((span_is(sec, "CTX") || span_is(sec, "ATX")) &&
+        !text_is_digits(span_of(record + CX_ADDENDA_COUNT_AT, CX_ADDENDA_COUNT_SIZE))) {
+        memmove(record + CX_NAME_AT, record + ED_NAME_AT, CX_NAME_SIZE);
+        memset(record + CX_RESERVED_AT, ' ', CX_RESERVED_SIZE);
+        PUT_DIGITS(record, CX_ADDENDA_COUNT, count);
+    }
 }
 
-static uint64_t write_batch_header(struct reading *r, const json_t *o, uint64_t number)
+/* A client may give the whole routing number as RDFIIdentification. */
+static void put_check_digit(struct reading *r, const json_t *o)
 {
-    begin(r, '5');
-    (void)put_number(r, o, "serviceClassCode", ACH_BH_SERVICE_CLASS, 200);
-    put(r, o, "companyName", ACH_BH_COMPANY_NAME, FIT_CUT);
-    put(r, o, "companyDiscretionaryData", ACH_BH_DISCRETIONARY, FIT_CUT);
-    put(r, o, "companyIdentification", ACH_BH_COMPANY_ID, FIT_WHOLE);
-    put(r, o, "standardEntryClassCode", ACH_BH_SEC, FIT_WHOLE);
-    put(r, o, "companyEntryDescription", ACH_BH_DESCRIPTION, FIT_CUT);
-    put(r, o, "companyDescriptiveDate", ACH_BH_DESCRIPTIVE_DATE, FIT_WHOLE);
-    put_time(r, o, "effectiveEntryDate", ACH_BH_EFFECTIVE, day_at);
-    (void)put_number(r, o, "originatorStatusCode", ACH_BH_STATUS, 1);
-    uint64_t odfi = put_number(r, o, "ODFIIdentification", ACH_BH_ODFI, 0);
-    PUT_DIGITS(r->record, BH_NUMBER, number);
-    end(r);
-    return odfi;
+    struct span rdfi = moov_string(&r->json, o, "RDFIIdentification");
+    if (rdfi.n == ED_RDFI_SIZE + 1 && moov_string(&r->json, o, "checkDigit").n == 0) {
+        r->json.record[ED_CHECK_AT] = rdfi.p[ED_RDFI_SIZE];
+    }
 }
 
-/* Of the batch whose header stood in header. */
+static void write_entry(struct reading *r, const json_t *o, struct batch *b)
+{
+    uint8_t *record = r->json.record;
+    uint64_t odfi = NUMBER(b->header, BH_ODFI);
+    uint64_t addenda_count = walk_addenda(r, o, false);
+
+    r->json.place = addenda_count;
+    moov_record(&r->json, '6', b->layout->entry, o);
+    put_check_digit(r, o);
+    put_addenda_count(record, b, addenda_count);
+    PUT_DIGITS(record, ED_ADDENDA, addenda_count > 0 ? 1 : 0);
+    b->entries_count++;
+    r->json.trace = NUMBER(record, ED_TRACE);
+    if (r->json.trace == 0 || (r->json.trace / SEQUENCES != odfi && !r->has_custom_traces)) {
+        r->json.trace = odfi * SEQUENCES + b->entries_count;
+        PUT_DIGITS(record, ED_TRACE, r->json.trace);
+    }
+    b->sums.hash += NUMBER(record, ED_RDFI);
+    *(NUMBER(record, ED_CODE) % 10 >= 5 ? &b->sums.debit : &b->sums.credit) += NUMBER(record, ED_AMOUNT);
+    b->sums.lines += 1 + addenda_count;
+    end(r);
+    (void)walk_addenda(r, o, true);
+}
+
+/* Balance the batch: one debit for its credits, and one credit for its debits. */
+static void write_offsets(struct reading *r, const json_t *offset, struct batch *b)
+{
+    struct span type = moov_string(&r->json, offset, "accountType");
+    struct span rdfi = moov_string(&r->json, offset, "routingNumber");
+    struct span account = moov_string(&r->json, offset, "accountNumber");
+    struct span text = moov_string(&r->json, offset, "description");
+    const uint64_t amounts[] = {b->sums.credit, b->sums.debit};
+    int credit_code = is_word(type, "savings") ? 32 : 22;
+
+    if (!is_word(type, "savings") && !is_word(type, "checking")) {
+        moov_fail(&r->json, "accountType", "expected checking or savings");
+    }
+    if (rdfi.n != ED_RDFI_SIZE + 1 || account.n == 0) {
+        moov_fail(&r->json, "routingNumber", "expected nine digits, and an accountNumber");
+    }
+    for (size_t i = 0; i < 2 && !r->json.failed; i++) {
+        if (amounts[i] == 0) {
+            continue;
+        }
+        json_t *entry = json_pack(
+            "{s:i,s:s%,s:s%,s:I,s:s,s:s%,s:I}", "transactionCode", credit_code + (i == 0 ? 5 : 0),
+            "RDFIIdentification", rdfi.p, rdfi.n, "DFIAccountNumber", account.p, account.n, "amount",
+            (json_int_t)amounts[i], "individualName", OFFSET_NAME, "discretionaryData",
+            text.n > 0 ? (const char *)text.p : "", text.n, "traceNumber", (json_int_t)r->json.trace + 1);
+        CHECK(entry != NULL);
+        write_entry(r, entry, b);
+        json_decref(entry);
+    }
+}
+
+/* --- Headers and controls ------------------------------------------------------------------------ */
+
+static void write_header(struct reading *r, const json_t *o, struct day today)
+{
+    uint8_t *record = r->json.record;
+    (void)snprintf(r->json.where, sizeof r->json.where, "fileHeader");
+    moov_record(&r->json, '1', moov_file_header, o);
+    if (NUMBER(record, FH_DATE) == 0) {
+        struct civil c = day_civil(today);
+        int date = c.year % 100 * 10000 + c.month * 100 + c.day;
+        PUT_DIGITS(record, FH_DATE, (uint64_t)date);
+    }
+    if (record[FH_MODIFIER_AT] == ' ') {
+        record[FH_MODIFIER_AT] = 'A';
+    }
+    PUT_DIGITS(record, FH_PRIORITY, 1);
+    PUT_DIGITS(record, FH_RECORD_SIZE, ACH_RECORD_SIZE);
+    PUT_DIGITS(record, FH_BLOCKING, ACH_BLOCKING_FACTOR);
+    PUT_DIGITS(record, FH_FORMAT, 1);
+    end(r);
+}
+
+/* moov writes a descriptive date that is a timestamp as SDHHMM, the convention for a same-day settlement time. */
+static void put_descriptive_time(struct reading *r, const json_t *o)
+{
+    struct span text = moov_string(&r->json, o, "companyDescriptiveDate");
+    char stamp[10];
+    if (text.n > 2 && memcmp(text.p, "SD", 2) == 0) {
+        text = span_of(text.p + 2, text.n - 2);
+    }
+    if (moov_timestamp(text, stamp)) {
+        memcpy(r->json.record + BH_DESCRIPTIVE_DATE_AT, "SD", 2);
+        memcpy(r->json.record + BH_DESCRIPTIVE_DATE_AT + 2, stamp + FH_DATE_SIZE, FH_TIME_SIZE);
+    }
+}
+
+static void write_batch_header(struct reading *r, const json_t *o, bool has_offset, struct batch *b)
+{
+    uint8_t *record = r->json.record;
+    moov_record(&r->json, '5', b->layout->header, o);
+    put_descriptive_time(r, o);
+    if (has_offset || NUMBER(record, BH_SERVICE_CLASS) == 0) {
+        PUT_DIGITS(record, BH_SERVICE_CLASS, 200);
+    }
+    if (NUMBER(record, BH_STATUS) == 0) {
+        PUT_DIGITS(record, BH_STATUS, 1);
+    }
+    if ((moov_batch_of(record) == &moov_iat) != (b->layout == &moov_iat)) {
+        moov_fail(&r->json, "standardEntryClassCode",
+                  "IAT batches belong in IATBatches, and all others in batches");
+    }
+    b->layout = moov_batch_of(record);
+    memcpy(b->header, record, sizeof b->header);
+    end(r);
+}
+
 static void write_batch_control(struct reading *r, const uint8_t *header, const struct sums *s)
 {
     begin(r, '8');
-    memcpy(r->record + BC_SERVICE_CLASS_AT, header + BH_SERVICE_CLASS_AT, BC_SERVICE_CLASS_SIZE);
-    PUT_DIGITS(r->record, BC_COUNT, s->lines);
-    PUT_DIGITS(r->record, BC_HASH, s->hash % 10000000000);
-    PUT_DIGITS(r->record, BC_DEBIT, s->debit);
-    PUT_DIGITS(r->record, BC_CREDIT, s->credit);
-    memcpy(r->record + BC_COMPANY_ID_AT, header + BH_COMPANY_ID_AT, BC_COMPANY_ID_SIZE);
-    memcpy(r->record + BC_ODFI_AT, header + BH_ODFI_AT, BC_ODFI_SIZE);
-    memcpy(r->record + BC_NUMBER_AT, header + BH_NUMBER_AT, BC_NUMBER_SIZE);
+    memcpy(r->json.record + BC_SERVICE_CLASS_AT, header + BH_SERVICE_CLASS_AT, BC_SERVICE_CLASS_SIZE);
+    PUT_DIGITS(r->json.record, BC_COUNT, s->lines);
+    PUT_DIGITS(r->json.record, BC_HASH, s->hash % 10000000000);
+    PUT_DIGITS(r->json.record, BC_DEBIT, s->debit);
+    PUT_DIGITS(r->json.record, BC_CREDIT, s->credit);
+    memcpy(r->json.record + BC_COMPANY_ID_AT, header + BH_COMPANY_ID_AT, BC_COMPANY_ID_SIZE);
+    memcpy(r->json.record + BC_ODFI_AT, header + BH_ODFI_AT, BC_ODFI_SIZE);
+    memcpy(r->json.record + BC_NUMBER_AT, header + BH_NUMBER_AT, BC_NUMBER_SIZE);
     end(r);
-}
-
-static void write_batch(struct reading *r, const json_t *o, size_t place, struct sums *file)
-{
-    struct sums s = {0};
-    uint8_t header[ACH_RECORD_SIZE];
-    const json_t *entries = json_object_get(o, "entryDetails");
-    const json_t *offset = json_object_get(o, "offset");
-    size_t i;
-    const json_t *entry;
-
-    (void)snprintf(r->where, sizeof r->where, "batches[%zu]", place);
-    if (offset != NULL && !json_is_null(offset)) {
-        fail(r, "offset",
-             "not supported. Set 'balanced: true' on the shard to add an offset entry to each batch");
-    }
-    if (json_array_size(entries) == 0) {
-        fail(r, "entryDetails", "expected a list of entries");
-        return;
-    }
-    (void)snprintf(r->where, sizeof r->where, "batches[%zu].batchHeader", place);
-    uint64_t odfi = write_batch_header(r, json_object_get(o, "batchHeader"), place + 1);
-    memcpy(header, r->record, sizeof header);
-    json_array_foreach(entries, i, entry)
-    {
-        (void)snprintf(r->where, sizeof r->where, "batches[%zu].entryDetails[%zu]", place, i);
-        write_entry(r, entry, odfi * 10000000 + i + 1, &s);
-    }
-    write_batch_control(r, header, &s);
-    file->lines += s.lines;
-    file->hash += s.hash;
-    file->debit += s.debit;
-    file->credit += s.credit;
 }
 
 static void write_control(struct reading *r, size_t batches_count, const struct sums *s)
@@ -305,17 +252,101 @@ static void write_control(struct reading *r, size_t batches_count, const struct 
     uint64_t lines = s->lines + 2 * batches_count + 2;
     uint64_t blocks = (lines + ACH_BLOCKING_FACTOR - 1) / ACH_BLOCKING_FACTOR;
     begin(r, '9');
-    PUT_DIGITS(r->record, FC_BATCHES, batches_count);
-    PUT_DIGITS(r->record, FC_BLOCKS, blocks);
-    PUT_DIGITS(r->record, FC_COUNT, s->lines);
-    PUT_DIGITS(r->record, FC_HASH, s->hash % 10000000000);
-    PUT_DIGITS(r->record, FC_DEBIT, s->debit);
-    PUT_DIGITS(r->record, FC_CREDIT, s->credit);
+    PUT_DIGITS(r->json.record, FC_BATCHES, batches_count);
+    PUT_DIGITS(r->json.record, FC_BLOCKS, blocks);
+    PUT_DIGITS(r->json.record, FC_COUNT, s->lines);
+    PUT_DIGITS(r->json.record, FC_HASH, s->hash % 10000000000);
+    PUT_DIGITS(r->json.record, FC_DEBIT, s->debit);
+    PUT_DIGITS(r->json.record, FC_CREDIT, s->credit);
     end(r);
-    memset(r->record, '9', sizeof r->record);
+    memset(r->json.record, '9', sizeof r->json.record);
     for (; lines < blocks * ACH_BLOCKING_FACTOR; lines++) {
         end(r);
     }
+}
+
+/* --- The file ------------------------------------------------------------------------------------- */
+
+static bool has_items(const json_t *list)
+{
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (!json_is_null(json_array_get(list, i))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Write the batch at this index of its list, with this batch number. Return false if it is empty and was skipped. */
+static bool write_batch(struct reading *r, const json_t *o, size_t index, uint64_t number, struct batch *b)
+{
+    char *where = r->json.where;
+    size_t n = (size_t)snprintf(where, sizeof r->json.where, "%s[%zu]", b->layout->list_key, index);
+    size_t left = sizeof r->json.where - n;
+    const json_t *header = moov_get(&r->json, o, b->layout->header_key);
+    const json_t *entries = moov_list(&r->json, o, b->layout->entries_key);
+    const json_t *offset = moov_get(&r->json, o, "offset");
+
+    if (has_items(moov_list(&r->json, o, "advEntryDetails"))) {
+        moov_fail(&r->json, "advEntryDetails",
+                  "ADV entries are not supported. Only ACH operators originate them");
+    }
+    if (entries == NULL && !json_is_null(o)) {
+        moov_fail(&r->json, b->layout->entries_key, "expected a list of entries");
+    }
+    if (!has_items(entries)) {
+        return false;
+    }
+    (void)snprintf(where + n, left, ".%s", b->layout->header_key);
+    r->json.place = number;
+    write_batch_header(r, header, offset != NULL, b);
+    for (size_t i = 0; i < json_array_size(entries) && !r->json.failed; i++) {
+        const json_t *entry = json_array_get(entries, i);
+        (void)snprintf(where + n, left, ".%s[%zu]", b->layout->entries_key, i);
+        bool is_replaced =
+            offset != NULL && is_word(moov_string(&r->json, entry, "individualName"), OFFSET_NAME);
+        if (!json_is_null(entry) && !is_replaced) {
+            write_entry(r, entry, b);
+        }
+    }
+    if (offset != NULL) {
+        (void)snprintf(where + n, left, ".offset");
+        write_offsets(r, offset, b);
+    }
+    write_batch_control(r, b->header, &b->sums);
+    return true;
+}
+
+static void write_file(struct reading *r, const json_t *o, struct day today)
+{
+    const struct moov_batch *const layouts[] = {&moov_domestic, &moov_iat};
+    const json_t *const lists[] = {moov_list(&r->json, o, moov_domestic.list_key),
+                                   moov_list(&r->json, o, moov_iat.list_key)};
+    const json_t *options = moov_get(&r->json, o, "validateOpts");
+    struct sums sums = {0};
+    size_t count = 0;
+
+    r->has_custom_traces = json_is_true(moov_get(&r->json, options, "customTraceNumbers")) ||
+                           json_is_true(moov_get(&r->json, options, "bypassOriginValidation"));
+    if (!has_items(lists[0]) && !has_items(lists[1])) {
+        moov_fail(&r->json, "batches", "expected a list of batches");
+    }
+    write_header(r, moov_get(&r->json, o, "fileHeader"), today);
+    for (size_t k = 0; k < 2; k++) {
+        for (size_t i = 0; i < json_array_size(lists[k]) && !r->json.failed; i++) {
+            struct batch b = {.layout = layouts[k]};
+            count += write_batch(r, json_array_get(lists[k], i), i, count + 1, &b) ? 1 : 0;
+            sums.lines += b.sums.lines;
+            sums.hash += b.sums.hash;
+            sums.debit += b.sums.debit;
+            sums.credit += b.sums.credit;
+        }
+    }
+    r->json.where[0] = '\0';
+    if (count == 0) {
+        moov_fail(&r->json, "batches", "no batch has any entries");
+    }
+    write_control(r, count, &sums);
 }
 
 static bool has_many_parts(struct span text)
@@ -327,10 +358,9 @@ static bool has_many_parts(struct span text)
     return count > ACH_JSON_PARTS_MAX;
 }
 
-enum sg_err ach_json_read(struct span text, struct bytes *out, char *why, size_t why_size)
+enum sg_err ach_json_read(struct span text, struct day today, struct bytes *out, char *why, size_t why_size)
 {
-    struct reading r = {.why = why, .why_size = why_size, .out = out};
-    struct sums sums = {0};
+    struct reading r = {.json = {.why = why, .why_size = why_size}, .out = out};
     json_error_t error;
     if (has_many_parts(text)) {
         (void)snprintf(why, why_size,
@@ -339,28 +369,33 @@ enum sg_err ach_json_read(struct span text, struct bytes *out, char *why, size_t
         return SG_INVALID;
     }
     json_t *o = json_loadb((const char *)text.p, text.n, JSON_REJECT_DUPLICATES, &error);
-    const json_t *batches = json_object_get(o, "batches");
-    size_t i;
-    const json_t *batch;
-
     if (o == NULL) {
         (void)snprintf(why, why_size,
                        "the file is neither NACHA text nor valid JSON (line %d, column %d: %s)", error.line,
                        error.column, error.text);
         return SG_INVALID;
     }
-    if (json_array_size(json_object_get(o, "IATBatches")) > 0) {
-        fail(&r, "IATBatches", "IAT batches are not supported in JSON. Submit the file as NACHA text");
-    }
-    if (json_array_size(batches) == 0) {
-        fail(&r, "batches", "expected a list of batches");
-    }
-    write_header(&r, json_object_get(o, "fileHeader"));
-    json_array_foreach(batches, i, batch)
-    {
-        write_batch(&r, batch, i, &sums);
-    }
-    write_control(&r, i, &sums);
+    write_file(&r, o, today);
     json_decref(o);
-    return r.failed ? SG_INVALID : SG_OK;
+    return r.json.failed ? SG_INVALID : SG_OK;
+}
+
+char *ach_json_place(struct span records, uint64_t line, char out[ACH_JSON_PLACE_SIZE])
+{
+    const size_t line_size = ACH_RECORD_SIZE + 1;
+    unsigned batch = 0, entry = 0;
+    uint8_t type = '1';
+    for (size_t i = 0; i < line && i < records.n / line_size; i++) {
+        type = records.p[i * line_size];
+        batch += type == '5';
+        entry = type == '5' ? 0 : entry + (type == '6');
+    }
+    if (type == '6' || type == '7') {
+        (void)snprintf(out, ACH_JSON_PLACE_SIZE, "batch %u, entry %u", batch, entry);
+    } else if (type == '5' || type == '8') {
+        (void)snprintf(out, ACH_JSON_PLACE_SIZE, "batch %u", batch);
+    } else {
+        (void)snprintf(out, ACH_JSON_PLACE_SIZE, "%s", type == '1' ? "fileHeader" : "fileControl");
+    }
+    return out;
 }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <gnutls/abstract.h>
+#include <gnutls/crypto.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
 
@@ -553,4 +554,9 @@ const char *tls_why(const struct tls *t)
 const char *tls_peer(const struct tls *t)
 {
     return t->peer;
+}
+
+void tls_sha1(struct span data, uint8_t out[TLS_SHA1_SIZE])
+{
+    CHECK(gnutls_hash_fast(GNUTLS_DIG_SHA1, data.p, data.n, out) == 0);
 }

@@ -103,4 +103,8 @@ const char *tls_why(const struct tls *t);
 /* From TLS_UP on: who the other side is: "node/n2", "user/alice", "service/payroll"; "" nobody. */
 const char *tls_peer(const struct tls *t);
 
+/* Compute SHA-1, for identifiers that other software derives from it. It protects nothing. */
+#define TLS_SHA1_SIZE 20
+void tls_sha1(struct span data, uint8_t out[TLS_SHA1_SIZE]);
+
 #endif

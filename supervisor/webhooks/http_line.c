@@ -108,6 +108,15 @@ static void trust(struct http_line *l, const char *ca)
     SET(l, CURLOPT_CAPATH, ca != NULL ? NULL : system_dir);
 }
 
+/* libcurl reads both forms of the header: seconds, and a date. */
+static uint32_t retry_after_ms(struct http_line *l)
+{
+    curl_off_t seconds = 0;
+    CHECK(curl_easy_getinfo(l->curl, CURLINFO_RETRY_AFTER, &seconds) == CURLE_OK);
+    seconds = seconds < POST_RETRY_AFTER_MAX_S ? seconds : POST_RETRY_AFTER_MAX_S;
+    return seconds > 0 ? (uint32_t)(seconds * 1000) : 0;
+}
+
 void http_line_post(struct http_line *l, const struct http_ask *ask, struct http_reply *out)
 {
     struct curl_slist *headers = NULL;
@@ -131,6 +140,7 @@ void http_line_post(struct http_line *l, const struct http_ask *ask, struct http
     if (code == CURLE_OK) {
         (void)curl_easy_getinfo(l->curl, CURLINFO_RESPONSE_CODE, &status);
         out->status = (unsigned)status;
+        out->retry_after_ms = retry_after_ms(l);
     } else {
         note_error(l, code);
     }

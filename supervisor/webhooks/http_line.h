@@ -18,9 +18,10 @@ struct http_ask {
 };
 
 struct http_reply {
-    unsigned status;   /* 0: there was no answer, or not all of it. */
-    struct bytes body; /* Up to POST_REPLY_MAX_BYTES; the caller's to release. */
-    char why[192];     /* With status 0, for people. */
+    unsigned status;         /* 0: there was no answer, or not all of it. */
+    struct bytes body;       /* Up to POST_REPLY_MAX_BYTES; the caller's to release. */
+    uint32_t retry_after_ms; /* From a Retry-After header, up to POST_RETRY_AFTER_MAX_S; 0: none. */
+    char why[192];           /* With status 0, for people. */
 };
 
 struct http_line *http_line_new(void);

@@ -2,210 +2,116 @@
 
 #include <string.h>
 
-#include "shard/ach/format/records.h"
+#include "proto/base/hash.h"
+#include "shard/ach/format/form.h"
+#include "supervisor/base/moov_layout.h"
+#include "supervisor/net/tls.h"
 #include "supervisor/verbs/views/view.h"
 
 /* --- Records -------------------------------------------------------------------------------- */
 
-/* The next line, filled with blanks: of ACH_RECORD_SIZE characters where the file has no line ends. */
-static bool next_record(struct span *data, uint8_t out[ACH_RECORD_SIZE])
+static bool is_blank(uint8_t c)
 {
-    size_t n = 0;
-    while (data->n > 0 && data->p[0] < ' ') {
-        *data = span_of(data->p + 1, data->n - 1);
-    }
-    memset(out, ' ', ACH_RECORD_SIZE);
-    while (n < data->n && n < ACH_RECORD_SIZE && data->p[n] >= ' ') {
-        out[n] = data->p[n];
-        n++;
-    }
-    *data = span_of(data->p + n, data->n - n);
-    return n > 0;
+    return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
-struct record_field {
-    const char *name;
-    enum ach_field_id id;
-    bool is_number;
-};
-
-static json_t *value_of(const uint8_t *record, const struct record_field *m)
+static struct span trimmed(struct span text)
 {
-    const struct ach_field *f = &ach_fields[m->id];
-    const uint8_t *at = record + f->start - 1;
-    size_t n = f->size;
+    while (text.n > 0 && is_blank(text.p[text.n - 1])) {
+        text.n--;
+    }
+    while (text.n > 0 && is_blank(text.p[0])) {
+        text = span_of(text.p + 1, text.n - 1);
+    }
+    return text;
+}
+
+/* Receivers recognize files and entries by these IDs, so they are the ones that achgateway computes. */
+static json_t *id_of(struct span text)
+{
+    uint8_t hash[TLS_SHA1_SIZE];
+    char hex[2 * TLS_SHA1_SIZE + 1];
+    tls_sha1(text, hash);
+    return json_string(hex_text(span_of(hash, sizeof hash), hex));
+}
+
+static json_t *value_of(const uint8_t *record, const struct moov_field *f)
+{
+    const uint8_t *at = record + f->at;
     json_int_t number = 0;
-    bool is_number = m->is_number;
-    for (size_t i = 0; i < n && is_number; i++) {
-        is_number = at[i] >= '0' && at[i] <= '9';
+    if (f->type < MOOV_NUMBER) {
+        return view_text(trimmed(span_of(at, f->size)));
+    }
+    for (size_t i = 0; i < f->size; i++) {
+        if (at[i] < '0' || at[i] > '9') {
+            return json_integer(0);
+        }
         number = number * 10 + (at[i] - '0');
     }
-    if (m->is_number) {
-        return json_integer(is_number ? number : 0);
-    }
-    while (n > 0 && at[n - 1] == ' ') {
-        n--;
-    }
-    while (n > 0 && at[0] == ' ') {
-        at++;
-        n--;
-    }
-    return view_text(span_of(at, n));
+    return json_integer(number);
 }
 
-static json_t *record_json(const uint8_t *record, const struct record_field *members, size_t count)
+static json_t *record_json(const uint8_t *record, const struct moov_field *fields)
 {
     json_t *o = json_pack("{s:s}", "id", "");
-    for (size_t i = 0; i < count; i++) {
-        view_add(o, members[i].name, value_of(record, &members[i]));
+    for (const struct moov_field *f = fields; f->name != NULL; f++) {
+        view_add(o, f->name, value_of(record, f));
     }
     return o;
 }
-#define RECORD(record, members) record_json((record), (members), sizeof(members) / sizeof(members)[0])
 
-static const struct record_field file_header[] = {
-    {"immediateDestination", ACH_FH_DESTINATION, false},
-    {"immediateOrigin", ACH_FH_ORIGIN, false},
-    {"fileCreationDate", ACH_FH_DATE, false},
-    {"fileCreationTime", ACH_FH_TIME, false},
-    {"fileIDModifier", ACH_FH_MODIFIER, false},
-    {"immediateDestinationName", ACH_FH_DESTINATION_NAME, false},
-    {"immediateOriginName", ACH_FH_ORIGIN_NAME, false},
-    {"referenceCode", ACH_FH_REFERENCE, false}};
-static const struct record_field batch_header[] = {{"serviceClassCode", ACH_BH_SERVICE_CLASS, true},
-                                                   {"companyName", ACH_BH_COMPANY_NAME, false},
-                                                   {"companyDiscretionaryData", ACH_BH_DISCRETIONARY, false},
-                                                   {"companyIdentification", ACH_BH_COMPANY_ID, false},
-                                                   {"standardEntryClassCode", ACH_BH_SEC, false},
-                                                   {"companyEntryDescription", ACH_BH_DESCRIPTION, false},
-                                                   {"companyDescriptiveDate", ACH_BH_DESCRIPTIVE_DATE, false},
-                                                   {"effectiveEntryDate", ACH_BH_EFFECTIVE, false},
-                                                   {"settlementDate", ACH_BH_SETTLEMENT, false},
-                                                   {"originatorStatusCode", ACH_BH_STATUS, true},
-                                                   {"ODFIIdentification", ACH_BH_ODFI, false},
-                                                   {"batchNumber", ACH_BH_NUMBER, true}};
-static const struct record_field entry_detail[] = {{"transactionCode", ACH_ED_CODE, true},
-                                                   {"RDFIIdentification", ACH_ED_RDFI, false},
-                                                   {"checkDigit", ACH_ED_CHECK, false},
-                                                   {"DFIAccountNumber", ACH_ED_ACCOUNT, false},
-                                                   {"amount", ACH_ED_AMOUNT, true},
-                                                   {"identificationNumber", ACH_ED_INDIVIDUAL_ID, false},
-                                                   {"individualName", ACH_ED_NAME, false},
-                                                   {"discretionaryData", ACH_ED_DISCRETIONARY, false},
-                                                   {"addendaRecordIndicator", ACH_ED_ADDENDA, true},
-                                                   {"traceNumber", ACH_ED_TRACE, false}};
-static const struct record_field addenda_05[] = {{"typeCode", ACH_AD_CODE, false},
-                                                 {"paymentRelatedInformation", ACH_AD_TEXT, false},
-                                                 {"sequenceNumber", ACH_AD_SEQUENCE, true},
-                                                 {"entryDetailSequenceNumber", ACH_AD_ENTRY, true}};
-static const struct record_field addenda_98[] = {{"typeCode", ACH_AN_CODE, false},
-                                                 {"changeCode", ACH_AN_CHANGE, false},
-                                                 {"originalTrace", ACH_AN_ORIGINAL_TRACE, false},
-                                                 {"originalDFI", ACH_AN_ORIGINAL_RDFI, false},
-                                                 {"correctedData", ACH_AN_CORRECTED, false},
-                                                 {"traceNumber", ACH_AN_TRACE, false}};
-static const struct record_field addenda_99[] = {{"typeCode", ACH_AR_CODE, false},
-                                                 {"returnCode", ACH_AR_REASON, false},
-                                                 {"originalTrace", ACH_AR_ORIGINAL_TRACE, false},
-                                                 {"dateOfDeath", ACH_AR_DEATH, false},
-                                                 {"originalDFI", ACH_AR_ORIGINAL_RDFI, false},
-                                                 {"addendaInformation", ACH_AR_INFORMATION, false},
-                                                 {"traceNumber", ACH_AR_TRACE, false}};
-static const struct record_field batch_control[] = {{"serviceClassCode", ACH_BC_SERVICE_CLASS, true},
-                                                    {"entryAddendaCount", ACH_BC_COUNT, true},
-                                                    {"entryHash", ACH_BC_HASH, true},
-                                                    {"totalDebit", ACH_BC_DEBIT, true},
-                                                    {"totalCredit", ACH_BC_CREDIT, true},
-                                                    {"companyIdentification", ACH_BC_COMPANY_ID, false},
-                                                    {"ODFIIdentification", ACH_BC_ODFI, false},
-                                                    {"batchNumber", ACH_BC_NUMBER, true}};
-static const struct record_field file_control[] = {
-    {"batchCount", ACH_FC_BATCHES, true},      {"blockCount", ACH_FC_BLOCKS, true},
-    {"entryAddendaCount", ACH_FC_COUNT, true}, {"entryHash", ACH_FC_HASH, true},
-    {"totalDebit", ACH_FC_DEBIT, true},        {"totalCredit", ACH_FC_CREDIT, true}};
+/* Append to the list under this key, which is null or absent while it is empty. Takes value. */
+static void append_to(json_t *o, const char *key, json_t *value)
+{
+    if (!json_is_array(json_object_get(o, key))) {
+        view_add(o, key, json_array());
+    }
+    view_append(json_object_get(o, key), value);
+}
 
 /* --- The file --------------------------------------------------------------------------------- */
 
 struct writing {
-    enum receipt_kind kind;
-    json_t *file, *chosen; /* chosen: batches that the event is about, with their entries of this kind. */
+    json_t *file;
+    const struct moov_batch *layout;
     json_t *batch, *entry; /* The last ones; borrowed. */
-    json_t *about;         /* Of chosen, the one for this batch; borrowed, NULL: none yet. */
 };
 
 static void begin_batch(struct writing *w, const uint8_t *record)
 {
-    w->batch = json_pack("{s:o,s:[]}", "batchHeader", RECORD(record, batch_header), "entryDetails");
-    w->entry = w->about = NULL;
-    view_append(json_object_get(w->file, "batches"), w->batch);
+    w->layout = moov_batch_of(record);
+    w->batch = json_pack("{s:o,s:[]}", w->layout->header_key, record_json(record, w->layout->header),
+                         w->layout->entries_key);
+    append_to(w->file, w->layout->list_key, w->batch);
 }
 
 static void begin_entry(struct writing *w, const uint8_t *record)
 {
-    w->entry = RECORD(record, entry_detail);
+    w->entry = record_json(record, w->layout->entry);
+    view_add(w->entry, "id", id_of(span_of(record, ACH_RECORD_SIZE)));
     view_add(w->entry, "category", json_string("Forward"));
-    view_append(json_object_get(w->batch, "entryDetails"), w->entry);
+    append_to(w->batch, w->layout->entries_key, w->entry);
 }
 
 static void add_addenda(struct writing *w, const uint8_t *record)
 {
-    bool is_change = memcmp(record + 1, "98", 2) == 0;
-    bool is_return = memcmp(record + 1, "99", 2) == 0;
-    if (is_change || is_return) {
-        view_add(w->entry, is_change ? "addenda98" : "addenda99",
-                 is_change ? RECORD(record, addenda_98) : RECORD(record, addenda_99));
-        view_add(w->entry, "category", json_string(is_change ? "NOC" : "Return"));
-        return;
+    const struct moov_addenda *type = moov_addenda_of(record);
+    if (type == NULL || type->is_list) { /* An unknown type keeps its text, as payment-related information. */
+        type = type != NULL ? type : moov_addenda_of((const uint8_t *)"705");
+        append_to(w->entry, type->key, record_json(record, type->fields));
+    } else {
+        view_add(w->entry, type->key, record_json(record, type->fields));
     }
-    if (json_object_get(w->entry, "addenda05") == NULL) {
-        view_add(w->entry, "addenda05", json_array());
+    if (type->category != NULL) {
+        view_add(w->entry, "category", json_string(type->category));
     }
-    view_append(json_object_get(w->entry, "addenda05"), RECORD(record, addenda_05));
-}
-
-static bool is_about(const struct writing *w, const json_t *entry)
-{
-    json_int_t code = json_integer_value(json_object_get(entry, "transactionCode"));
-    switch (w->kind) {
-    case RECEIPT_RETURNS:
-        return json_object_get(entry, "addenda99") != NULL;
-    case RECEIPT_CORRECTIONS:
-        return json_object_get(entry, "addenda98") != NULL;
-    case RECEIPT_PRENOTES:
-        return code % 5 == 3;
-    case RECEIPT_RECONCILIATION:
-        return true;
-    case RECEIPT_UPLOADED:
-    case RECEIPT_CANCELLED:
-    case RECEIPT_INVALID:
-    case RECEIPT_INCOMING:
-    case RECEIPT_KINDS:
-        break;
-    }
-    return false;
-}
-
-/* An entry is known when the next record is none of its addenda. */
-static void end_entry(struct writing *w)
-{
-    if (w->entry != NULL && is_about(w, w->entry)) {
-        if (w->about == NULL) {
-            w->about = json_pack("{s:O,s:[]}", "batchHeader", json_object_get(w->batch, "batchHeader"),
-                                 "entryDetails");
-            view_append(w->chosen, w->about);
-        }
-        view_append(json_object_get(w->about, "entryDetails"), json_incref(w->entry));
-    }
-    w->entry = NULL;
 }
 
 static void take(struct writing *w, const uint8_t *record)
 {
-    if (record[0] != '7') {
-        end_entry(w);
-    }
+    w->entry = record[0] == '7' ? w->entry : NULL;
     if (record[0] == '1') {
-        view_add(w->file, "fileHeader", RECORD(record, file_header));
+        view_add(w->file, "fileHeader", record_json(record, moov_file_header));
     } else if (record[0] == '5') {
         begin_batch(w, record);
     } else if (record[0] == '6' && w->batch != NULL) {
@@ -213,35 +119,107 @@ static void take(struct writing *w, const uint8_t *record)
     } else if (record[0] == '7' && w->entry != NULL) {
         add_addenda(w, record);
     } else if (record[0] == '8' && w->batch != NULL) {
-        view_add(w->batch, "batchControl", RECORD(record, batch_control));
+        view_add(w->batch, "batchControl", record_json(record, moov_batch_control));
     } else if (record[0] == '9' && json_object_get(w->file, "fileControl") == NULL) {
-        view_add(w->file, "fileControl", RECORD(record, file_control));
+        view_add(w->file, "fileControl", record_json(record, moov_file_control));
     }
+}
+
+/* Also list a batch by the category of its first return or NOC, if it has one. */
+static void classify(json_t *file, json_t *batch)
+{
+    const json_t *entries = json_object_get(batch, moov_domestic.entries_key);
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const char *category = json_string_value(json_object_get(json_array_get(entries, i), "category"));
+        bool is_return = strcmp(category, "Return") == 0;
+        if (is_return || strcmp(category, "NOC") == 0) {
+            append_to(file, is_return ? "ReturnEntries" : "NotificationOfChange", json_incref(batch));
+            return;
+        }
+    }
+}
+
+static json_t *file_json(struct span content)
+{
+    struct writing w = {.file = json_pack("{s:o,s:[],s:n,s:n,s:n}", "id", id_of(trimmed(content)), "batches",
+                                          "IATBatches", "NotificationOfChange", "ReturnEntries")};
+    struct ach_form form = {.lines_count = 0};
+    struct ach_line line;
+    while (ach_form_next(&form, &content, true, &line)) {
+        uint8_t record[ACH_RECORD_SIZE];
+        for (size_t i = 0; i < sizeof record; i++) {
+            record[i] = i < line.record.n && line.record.p[i] != 0 ? line.record.p[i] : ' ';
+        }
+        if (line.record.n > 0) {
+            take(&w, record);
+        }
+    }
+    const json_t *batches = json_object_get(w.file, "batches");
+    for (size_t i = 0; i < json_array_size(batches); i++) {
+        classify(w.file, json_array_get(batches, i));
+    }
+    /* A Go receiver validates the file as it decodes it, and needs these to accept batches without a file header. */
+    view_add(w.file, "validateOpts",
+             json_pack("{s:b,s:b,s:b}", "allowMissingFileHeader", true, "allowMissingFileControl", true,
+                       "allowUnorderedBatchNumbers", true));
+    return w.file;
+}
+
+/* --- Events ------------------------------------------------------------------------------------ */
+
+static bool is_about(enum receipt_kind kind, const json_t *entry)
+{
+    const char *category = json_string_value(json_object_get(entry, "category"));
+    if (kind == RECEIPT_RETURNS || kind == RECEIPT_CORRECTIONS) {
+        return strstr(category, kind == RECEIPT_RETURNS ? "Return" : "NOC") != NULL;
+    }
+    return kind != RECEIPT_PRENOTES || json_integer_value(json_object_get(entry, "transactionCode")) % 5 == 3;
+}
+
+/* Return the domestic batches with only the entries that an event of this kind is about. */
+static json_t *choose(enum receipt_kind kind, const json_t *file)
+{
+    const json_t *batches = json_object_get(file, "batches");
+    json_t *chosen = json_array();
+    for (size_t i = 0; i < json_array_size(batches); i++) {
+        const json_t *entries = json_object_get(json_array_get(batches, i), "entryDetails");
+        json_t *batch =
+            json_pack("{s:O}", "batchHeader", json_object_get(json_array_get(batches, i), "batchHeader"));
+        for (size_t k = 0; k < json_array_size(entries); k++) {
+            if (is_about(kind, json_array_get(entries, k))) {
+                append_to(batch, "entryDetails", json_incref(json_array_get(entries, k)));
+            }
+        }
+        if (json_object_get(batch, "entryDetails") != NULL) {
+            view_append(chosen, json_incref(batch));
+        }
+        json_decref(batch);
+    }
+    return chosen;
 }
 
 json_t *inbound_letter(const struct receipt *r)
 {
-    static const struct {
-        const char *type, *list;
-    } names[RECEIPT_KINDS] = {[RECEIPT_RETURNS] = {"ReturnFile", "returns"},
-                              [RECEIPT_CORRECTIONS] = {"CorrectionFile", "corrections"},
-                              [RECEIPT_PRENOTES] = {"PrenoteFile", "batches"},
-                              [RECEIPT_RECONCILIATION] = {"ReconciliationFile", "returns"},
-                              [RECEIPT_INCOMING] = {"IncomingFile", NULL}};
-    struct writing w = {.kind = r->kind, .chosen = json_array()};
-    struct span data = r->content;
-    uint8_t record[ACH_RECORD_SIZE];
-    w.file = json_pack("{s:s,s:[],s:n}", "id", "", "batches", "IATBatches");
-    while (next_record(&data, record)) {
-        take(&w, record);
-    }
-    end_entry(&w);
+    static const char *const lists[RECEIPT_KINDS] = {[RECEIPT_RETURNS] = "returns",
+                                                     [RECEIPT_CORRECTIONS] = "corrections",
+                                                     [RECEIPT_PRENOTES] = "batches",
+                                                     [RECEIPT_RECONCILIATION] = "reconciliations"};
+    json_t *file = r->content.n > 0 ? file_json(r->content) : json_null();
     json_t *event = json_pack("{s:o}", "filename", view_text(r->at_bank));
-    view_add(event, "file", r->content.n > 0 ? json_incref(w.file) : json_null());
-    if (names[r->kind].list != NULL) {
-        view_add(event, names[r->kind].list, json_incref(w.chosen));
+    if (r->kind == RECEIPT_ENTRY) {
+        const json_t *batch = json_array_get(json_object_get(file, "batches"), 0);
+        json_t *entry = json_array_get(json_object_get(batch, "entryDetails"), 0);
+        view_add(event, "batchHeader", json_pack("O?", json_object_get(batch, "batchHeader")));
+        view_add(event, "entry", json_pack("O?", entry));
+    } else {
+        view_add(event, "file", json_incref(file));
     }
-    json_decref(w.file);
-    json_decref(w.chosen);
-    return json_pack("{s:o,s:s}", "event", event, "type", names[r->kind].type);
+    if (lists[r->kind] != NULL) {
+        view_add(event, lists[r->kind], choose(r->kind, file));
+    }
+    if (r->kind == RECEIPT_RECONCILIATION) { /* Receivers written for version 0.2.0 read this key. */
+        view_add(event, "returns", json_incref(json_object_get(event, lists[r->kind])));
+    }
+    json_decref(file);
+    return json_pack("{s:o,s:s}", "event", event, "type", receipt_type(r->kind));
 }

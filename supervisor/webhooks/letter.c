@@ -26,9 +26,6 @@ static json_t *event_json(const struct event_row *e, const struct event_refs *re
 /* As achgateway words it: an event and its type. A file that does not go is told by its names, as its sender has it. */
 static json_t *receipt_json(const struct receipt *r, const char *node)
 {
-    static const char *const types[] = {[RECEIPT_UPLOADED] = "FileUploaded",
-                                        [RECEIPT_CANCELLED] = "FileCancellationResponse",
-                                        [RECEIPT_INVALID] = "InvalidQueueFile"};
     json_t *names = json_object();
     json_t *event = names;
     char time[TIME_TEXT_SIZE];
@@ -46,7 +43,7 @@ static json_t *receipt_json(const struct receipt *r, const char *node)
         view_add(event, "error", view_text(r->reason));
         view_add(event, "hostname", json_string(node));
     }
-    return json_pack("{s:o,s:s}", "event", event, "type", types[r->kind]);
+    return json_pack("{s:o,s:s}", "event", event, "type", receipt_type(r->kind));
 }
 
 static void put_json(json_t *o, struct bytes *out)
@@ -84,7 +81,23 @@ void letter_write(const struct post *p, const char *node, struct bytes *out)
 
 /* --- The signature ----------------------------------------------------------------------------------- */
 
-bool letter_sign(struct span body, struct span secret, int64_t now_s,
+/* Two receipts can have the same body, so their position counts too. */
+static struct sha256 id_of(const struct post *p, struct span body, int64_t now_ms)
+{
+    const uint64_t numbers[] = {
+        p->routing_number.n, p->taken_count, p->events_count > 0 ? p->events[0].cursor : 0,
+        p->receipt != NULL ? p->receipt->next : 0, p->questions_count > 0 ? (uint64_t)now_ms : 0};
+    struct sha256_part id = sha256_begin();
+    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
+        uint8_t number[8];
+        be64_put(number, numbers[i]);
+        sha256_add(&id, span_of(number, sizeof number));
+    }
+    sha256_add(&id, body);
+    return sha256_end(&id);
+}
+
+bool letter_sign(const struct post *p, struct span body, struct span secret, int64_t now_ms,
                  char out[LETTER_HEADERS][LETTER_HEADER_SIZE])
 {
     static const size_t prefix = sizeof SECRET_PREFIX - 1;
@@ -92,7 +105,8 @@ bool letter_sign(struct span body, struct span secret, int64_t now_s,
     struct bytes text = BYTES_NONE;
     char id[2 * ID_BYTES + 1];
     char head[80];
-    struct sha256 content = sha256_of(body);
+    struct sha256 content = id_of(p, body, now_ms);
+    int64_t now_s = now_ms / 1000;
     bool is_encoded = secret.n > prefix && memcmp(secret.p, SECRET_PREFIX, prefix) == 0;
     bool is_good = secret.n > 0;
 

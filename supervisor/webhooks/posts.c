@@ -25,7 +25,7 @@ struct post_job {
     struct place *place;
     struct http_line *line;
     struct post_job *next;
-    int64_t now_s;     /* Unix time as it began. */
+    int64_t now_ms;    /* Unix time as it began. */
     uint64_t until_ms; /* An answer that comes later is of no use; 0: it always is. */
     bool is_lost;      /* There was no answer. */
 };
@@ -129,14 +129,14 @@ static bool fail(struct post *p, const char *why)
 }
 
 static bool sign(const struct bank_node *node, struct post *p, struct span body,
-                 char headers[LETTER_HEADERS][LETTER_HEADER_SIZE], int64_t now_s)
+                 char headers[LETTER_HEADERS][LETTER_HEADER_SIZE], int64_t now_ms)
 {
     struct secret secret;
     char why[POST_TEXT_SIZE];
     if (!secret_read(node->secrets_dir, p->to->secret, &secret, why, sizeof why)) {
         return fail(p, why);
     }
-    bool is_good = letter_sign(body, span_of(secret.text, secret.n), now_s, headers);
+    bool is_good = letter_sign(p, body, span_of(secret.text, secret.n), now_ms, headers);
     secret_release(&secret);
     return is_good || fail(p, "the secret is not valid base64 after whsec_. Correct the webhook's secret "
                               "file in secrets_dir");
@@ -151,7 +151,7 @@ static void send(struct post_job *j, const struct bank_node *node, struct span b
     char headers[LETTER_HEADERS][LETTER_HEADER_SIZE];
     const char *lines[LETTER_HEADERS];
     struct http_reply reply;
-    if (!sign(node, p, body, headers, j->now_s)) {
+    if (!sign(node, p, body, headers, j->now_ms)) {
         return;
     }
     if (p->to->ca.n > 0 && !secret_path(node->secrets_dir, p->to->ca, ca, sizeof ca, why, sizeof why)) {
@@ -173,6 +173,7 @@ static void send(struct post_job *j, const struct bank_node *node, struct span b
     j->is_lost = reply.status == 0;
     if (!j->is_lost) {
         letter_read(p, reply.status, span_bytes(&reply.body));
+        p->retry_after_ms = p->is_taken ? 0 : reply.retry_after_ms;
     } else {
         (void)fail(p, reply.why);
     }
@@ -270,7 +271,7 @@ static void pump(struct posts *p, struct place *at)
         at->running_count++;
         j->line = at->idle_count > 0 ? at->idle[--at->idle_count] : NULL;
         j->work = (struct work){.run = job_run, .done = job_done};
-        j->now_s = loop_wall_ms(p->loop) / 1000;
+        j->now_ms = loop_wall_ms(p->loop);
         loop_elsewhere(p->loop, WORKER_BANK, &j->work);
     }
 }
@@ -306,6 +307,7 @@ static void desk_send(void *impl, struct post *post)
     j->post = post;
     post->is_taken = false;
     post->text[0] = '\0';
+    post->retry_after_ms = 0;
     j->task.run = on_arrived;
     loop_post(d->posts->loop, &j->task);
 }

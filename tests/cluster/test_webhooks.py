@@ -167,7 +167,8 @@ def check_back(c, node, erp, bank):
         event = until(f"it hears {kind}", lambda k=kind: erp.back.get(k))
         same((event["filename"], len(event["file"]["batches"] + (event["file"].get("ReturnEntries") or [])) > 0),
              (f"{kind}.ach", True), kind)
-    for kind, key in (("ReturnFile", "returns"), ("CorrectionFile", "corrections"), ("ReconciliationFile", "returns")):
+    for kind, key in (("ReturnFile", "returns"), ("CorrectionFile", "corrections"), ("ReconciliationFile", "returns"),
+                      ("ReconciliationFile", "reconciliations")):
         same(len(erp.back[kind][key]), 1, f"batches in {key}")
     same(get(node, f"/v1/returns/{A}/1").json()["fault"], "other_amount", "an item")
     for path, body in ((f"returns/{A}/1/dishonor", {"as": "R69", "reason": "03"}), (f"exceptions/{A}/1/resolve", {"reason": "sent back"})):

@@ -9,7 +9,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char why[512] = "";
 
     fuzz_begin();
-    if (ach_json_read(span_of(data, size), &out, why, sizeof why) == SG_OK) {
+    if (ach_json_read(span_of(data, size), day_of(2026, 11, 23), &out, why, sizeof why) == SG_OK) {
         const size_t line = ACH_RECORD_SIZE + 1;
         CHECK(out.n > 0);
         CHECK(out.n % (line * ACH_BLOCKING_FACTOR) == 0);

@@ -5,6 +5,7 @@
 
 #include "shard/ach/inbound/inbound.h"
 #include "shard/ach/import/intake.h"
+#include "shard/state/files/receipt_entries.h"
 #include "shard/state/rows/event.h"
 #include "shard/state/inbound/inbound.h"
 #include "shard/state/rows/store.h"
@@ -107,6 +108,19 @@ static enum sg_err of_file(struct rows *r, const struct event_row *e, uint64_t f
     return err;
 }
 
+static struct span key_in_reason(const struct event_row *e)
+{
+    const struct span prefix = span_str(RECEIPT_CANCEL_REASON);
+    for (size_t i = 0; i < e->fields_count; i++) {
+        struct span text = e->fields[i].text;
+        if (span_is(e->fields[i].name, "reason") && text.n > prefix.n &&
+            memcmp(text.p, prefix.p, prefix.n) == 0) {
+            return span_of(text.p + prefix.n, text.n - prefix.n);
+        }
+    }
+    return SPAN_NONE;
+}
+
 /* Who cancels a file begins with its first payment. */
 static enum sg_err of_payment(struct rows *r, const struct event_row *e, struct arena *a,
                               struct receipt **out, size_t *count)
@@ -119,6 +133,10 @@ static enum sg_err of_payment(struct rows *r, const struct event_row *e, struct 
     }
     enum sg_err err = state_transfer_by_id(r, e->subject, a, &row);
     err = err == SG_OK ? look(r, &row, a, &n) : err;
+    if (err == SG_NOTFOUND && is_cancelled) {
+        n.key = key_in_reason(e);
+        err = SG_OK;
+    }
     if (err != SG_OK || n.key.n == 0) {
         return err == SG_NOTFOUND ? SG_OK : err;
     }
@@ -179,14 +197,28 @@ static enum sg_err read_whole(struct rows *r, const struct inbound_row *f, struc
     return err == SG_NOTFOUND ? SG_OK : err;
 }
 
-/* from: how many of its receipts were told. */
-static enum sg_err of_inbound(struct rows *r, const struct event_row *e, uint64_t from, struct arena *a,
-                              struct receipt **out, size_t *count)
+static bool has_type(const struct span *types, size_t count, enum receipt_kind kind)
+{
+    while (count > 0 && !span_is(types[count - 1], receipt_type(kind))) {
+        count--;
+    }
+    return count > 0;
+}
+
+static bool is_wanted(const struct hook_settings *h, enum receipt_kind kind)
+{
+    return h->types_count > 0 ? has_type(h->types, h->types_count, kind) : kind != RECEIPT_ENTRY;
+}
+
+/* The receipts for the whole file have their kinds as places, and those for its entries follow. */
+static enum sg_err of_inbound(struct rows *r, const struct hook_settings *h, const struct event_row *e,
+                              uint64_t from, struct arena *a, struct receipt **out, size_t *count,
+                              uint64_t *next)
 {
     struct inbound_row f;
     struct span content;
     bool found[RECEIPT_KINDS] = {false};
-    uint64_t number = 0, place = 0;
+    uint64_t number = 0;
     for (size_t i = 0; i < e->fields_count; i++) {
         number = span_is(e->fields[i].name, "number") ? e->fields[i].number : number;
     }
@@ -196,24 +228,37 @@ static enum sg_err of_inbound(struct rows *r, const struct event_row *e, uint64_
         return err == SG_NOTFOUND ? SG_OK : err; /* Removed after its retention. */
     }
     find_kinds(&f, content, found);
-    *out = arena_array(a, RECEIPT_KINDS, sizeof **out);
-    for (enum receipt_kind k = RECEIPT_RETURNS; k < RECEIPT_KINDS; k++) {
-        if (found[k] && place++ >= from) {
-            (*out)[(*count)++] = (struct receipt){
-                .kind = k, .at_bank = f.name, .content = content, .time_ms = e->time_ms, .next = place};
+    bool has_entries = found[RECEIPT_RECONCILIATION] && is_wanted(h, RECEIPT_ENTRY);
+    *out = arena_array(a, RECEIPT_KINDS + (has_entries ? RECEIPT_MEMBERS : 0), sizeof **out);
+    for (enum receipt_kind k = RECEIPT_RETURNS; k <= RECEIPT_INCOMING; k++) {
+        found[RECEIPT_INCOMING] |= found[k] && has_type(h->incoming_also, h->incoming_also_count, k);
+        if (found[k] && k > from) {
+            (*out)[(*count)++] = (struct receipt){.kind = k, .content = content, .next = k};
         }
     }
-    return SG_OK;
+    err = has_entries ? receipt_entries(r, &f, from, a, *out, count, next) : SG_OK;
+    for (size_t i = 0; i < *count; i++) {
+        (*out)[i].at_bank = f.name;
+        (*out)[i].time_ms = e->time_ms;
+    }
+    return err == SG_NOTFOUND ? SG_OK : err;
 }
 
-enum sg_err state_receipts(struct rows *r, const struct event_row *e, uint64_t from, struct arena *a,
-                           struct receipt **out, size_t *count, uint64_t *next)
+enum sg_err state_receipts(struct rows *r, const struct hook_settings *h, const struct event_row *e,
+                           uint64_t from, struct arena *a, struct receipt **out, size_t *count,
+                           uint64_t *next)
 {
     bool is_file = e->kind.n > 5 && memcmp(e->kind.p, "file.", 5) == 0;
+    size_t found = 0;
     *count = 0;
     *next = 0;
-    if (span_is(e->kind, "inbound.done")) {
-        return of_inbound(r, e, from, a, out, count);
+    enum sg_err err = span_is(e->kind, "inbound.done") ? of_inbound(r, h, e, from, a, out, &found, next)
+                      : is_file                        ? of_file(r, e, from, a, out, &found, next)
+                                                       : of_payment(r, e, a, out, &found);
+    for (size_t i = 0; i < found; i++) {
+        if (is_wanted(h, (*out)[i].kind)) {
+            (*out)[(*count)++] = (*out)[i];
+        }
     }
-    return is_file ? of_file(r, e, from, a, out, count, next) : of_payment(r, e, a, out, count);
+    return err;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "shard/ach/rules/stream.h"
+#include "shard/state/files/receipt.h"
 #include "supervisor/achgateway/api/gateway.h"
 #include "supervisor/http/http.h"
 #include "supervisor/http/api/taking.h"
@@ -25,6 +26,7 @@ static json_t *answer_of(const struct http_visit *v)
 struct handed {
     struct http_taking taking;
     struct gateway_shard shard;
+    struct span of_json; /* The NACHA text that was made from JSON; empty if the client sent text. */
 };
 
 static void give_error(struct http_visit *v, unsigned status, const char *error)
@@ -42,11 +44,18 @@ static void refuse(struct http_visit *v, struct http_taking *t)
     size_t more = json_array_size(t->findings) - 1;
     json_int_t line = json_integer_value(json_object_get(first, "line")); /* 0: it is about none. */
     char error[ERROR_SIZE];
-    int n = line == 0 ? 0 : snprintf(error, sizeof error, "line %" JSON_INTEGER_FORMAT ": ", line);
+    char place[ACH_JSON_PLACE_SIZE];
+    struct span of_json = CONTAINER_OF(t, struct handed, taking)->of_json;
+    int n = 0;
+    if (line > 0 && of_json.n > 0) {
+        n = snprintf(error, sizeof error, "%s: ", ach_json_place(of_json, (uint64_t)line, place));
+    } else if (line > 0) {
+        n = snprintf(error, sizeof error, "line %" JSON_INTEGER_FORMAT ": ", line);
+    }
     n += snprintf(error + n, sizeof error - (size_t)n, "%.300s", text == NULL ? "" : text);
     if (more > 0) {
-        (void)snprintf(error + n, sizeof error - (size_t)n,
-                       "; and %zu more. Run 'shardgate ach check FILE' to see all", more);
+        (void)snprintf(error + n, sizeof error - (size_t)n, "; and %zu more%s", more,
+                       of_json.n > 0 ? "" : ". Run 'shardgate ach check FILE' to see all");
     }
     give_error(v, 400, error);
 }
@@ -118,7 +127,10 @@ static void finish(struct http_visit *v, struct http_taking *t)
     }
     if (rows[i].status != 200) {
         unsigned status = rejected != NULL ? 409 : rows[i].status;
-        const char *again = status == 503 ? ". Send the same file again" : "";
+        const char *again = status == 503 ? ". Send the same file again"
+                            : strcmp(outcome, "cancelled") == 0
+                                ? ". In this API, a new file needs a new ID in the path"
+                                : "";
         (void)span_cstr(told->reason, error, sizeof error);
         size_t n = strlen(error);
         (void)snprintf(error + n, sizeof error - n, "%s%s%s", n == 0 ? "" : "; ", outcome, again);
@@ -143,8 +155,15 @@ static void finish(struct http_visit *v, struct http_taking *t)
     http_give_json(v, 200, o);
 }
 
+/* ACH days are Eastern. Ignoring daylight saving time moves the change of day to 1 AM in summer, when no window closes. */
+static struct day today_of(struct http_visit *v)
+{
+    const int64_t hour_ms = 3600000;
+    return (struct day){(int32_t)((loop_wall_ms(http_loop(v)) - 5 * hour_ms) / (24 * hour_ms))};
+}
+
 /* The text itself, or made of an object. false: the visit has been answered. */
-static bool text_of(struct http_visit *v, struct bytes *out)
+static bool text_of(struct http_visit *v, struct handed *h, struct bytes *out)
 {
     struct span body = span_bytes(&v->x->body);
     char why[ERROR_SIZE];
@@ -157,11 +176,12 @@ static bool text_of(struct http_visit *v, struct bytes *out)
         v->x->body = BYTES_NONE;
         return true;
     }
-    if (ach_json_read(body, out, why, sizeof why) != SG_OK) {
+    if (ach_json_read(body, today_of(v), out, why, sizeof why) != SG_OK) {
         bytes_release(out);
         give_error(v, 400, why);
         return false;
     }
+    h->of_json = span_bytes(out);
     return true;
 }
 
@@ -171,11 +191,12 @@ void http_gateway_submit(struct http_visit *v)
     struct handed *h = arena_alloc(&v->arena, sizeof *h);
     struct bytes text = BYTES_NONE;
 
+    h->of_json = SPAN_NONE;
     if (!gateway_find(c, http_gateway_part(v, "key"), &h->shard)) {
         give_error(v, 404, "no shard is mapped to this shard key. Add it under achgateway in the node files");
         return;
     }
-    if (!text_of(v, &text)) {
+    if (!text_of(v, h, &text)) {
         return;
     }
     http_taking_init(v, &h->taking);
@@ -212,12 +233,19 @@ static void on_cancelled(struct http_visit *v, const struct reply *r, size_t num
 
 static void cancel_next(struct http_visit *v, struct taken_back *b)
 {
-    struct request_arg args[] = {{.name = span_str("id")},
-                                 {span_str("reason"), span_str("its file was canceled")}};
+    struct span key = http_gateway_part(v, "key");
+    /* With force, the shard also cancels the first payment of a file that has not arrived, and so refuses that file. */
+    struct request_arg args[] = {
+        {.name = span_str("id")},
+        {span_str("reason"),
+         span_str(arena_printf(&v->arena, RECEIPT_CANCEL_REASON SPAN_FMT, SPAN_ARG(key)))},
+        {span_str("force"), span_str("true")}};
     args[0].value =
         span_str(arena_printf(&v->arena, "%.*s.ach-%zu", (int)b->file.n, (const char *)b->file.p, b->next));
-    const struct request r = {
-        .kind = REQUEST_CANCEL, .routing_number = b->shard.routing_number, .args = args, .args_count = 2};
+    const struct request r = {.kind = REQUEST_CANCEL,
+                              .routing_number = b->shard.routing_number,
+                              .args = args,
+                              .args_count = b->next == 1 ? 3 : 2};
     b->open_count++;
     http_ask(v, &r, on_cancelled, b->next++);
 }
@@ -245,7 +273,7 @@ static void on_cancelled(struct http_visit *v, const struct reply *r, size_t num
         b->is_late = true;
         b->is_over |= number == 1;
     } else if (r->err == SG_NOTFOUND && number == 1) {
-        b->is_over = b->is_late = true; /* It has not come, or went long ago. */
+        b->is_over = b->is_late = true; /* No file can have this ID. */
     } else if (r->err == SG_NOTFOUND) {
         b->is_at_end = true;
         b->next = number < b->next ? number : b->next;

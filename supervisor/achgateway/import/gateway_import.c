@@ -1,276 +1,225 @@
 #include "supervisor/achgateway/import/gateway_import.h"
 
-#include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
-#include "supervisor/config/yaml_print.h"
+#include "shard/ports/poster.h"
+#include "supervisor/achgateway/import/gateway_parts.h"
 
-/* What a person must fill in: longer than its key may be, or no routing number, so that it is refused until then. */
-#define IN_SECRETS " # in secrets_dir\n"
+/* Longer than any value of the keys that it stands for, so 'shardgate apply' refuses it. */
 #define FILL_IN "\"FILL IN: the value that the bank gave you\""
 
-static struct span text_of(const struct yaml_node *map, const char *key)
+static bool starts_with(struct span text, const char *word)
 {
-    const struct yaml_node *n = gateway_get(map, key);
-    return n != NULL && n->kind == YAML_SCALAR ? n->text : SPAN_NONE;
-}
-
-static bool is_true(const struct yaml_node *map, const char *key)
-{
-    struct span text = text_of(map, key);
-    return text.n == 4 && strncasecmp((const char *)text.p, "true", 4) == 0;
-}
-
-static bool is_word(struct span text, const char *word)
-{
-    return text.n == strlen(word) && strncasecmp((const char *)text.p, word, text.n) == 0;
-}
-
-static void put(struct bytes *out, const char *head, struct span text, const char *tail)
-{
-    bytes_printf(out, "%s", head);
-    yaml_print_text(out, text);
-    bytes_printf(out, "%s", tail);
-}
-
-/* --- Endpoints ---------------------------------------------------------------------------------- */
-
-/* "host:22" */
-static void put_host(struct bytes *out, struct span host)
-{
-    size_t n = host.n;
-    while (n > 0 && host.p[n - 1] >= '0' && host.p[n - 1] <= '9') {
-        n--;
-    }
-    bool has_port = n > 1 && n < host.n && host.p[n - 1] == ':' && memchr(host.p, ':', n - 1) == NULL;
-    put(out, "    host: ", has_port ? span_of(host.p, n - 1) : host, "\n");
-    if (has_port) {
-        bytes_printf(out, "    port: %.*s\n", (int)(host.n - n), (const char *)host.p + n);
-    }
-}
-
-/* "HEAD: \"TEXTMORE\"" */
-static void put_with(struct bytes *out, const char *head, struct span text, const char *more,
-                     const char *tail)
-{
-    struct bytes all = BYTES_NONE;
-    bytes_append_span(&all, text);
-    bytes_printf(&all, "%s", more);
-    put(out, head, span_bytes(&all), tail);
-    bytes_release(&all);
-}
-
-static void put_server(struct bytes *out, const struct yaml_node *agent, const struct yaml_node *way,
-                       bool is_sftp)
-{
-    struct span id = text_of(agent, "ID");
-    struct span ca = text_of(way, "CAFilepath");
-    struct span host_key = text_of(way, "HostPublicKey");
-    struct span timeout = text_of(way, "DialTimeout");
-    bool has_key = text_of(way, "ClientPrivateKey").n > 0 || text_of(way, "ClientPrivateKeyFile").n > 0;
-    bytes_printf(out, "    kind: %s\n", is_sftp ? "sftp" : ca.n > 0 ? "ftps" : "ftp");
-    put_host(out, text_of(way, "Hostname"));
-    put(out, "    user: ", text_of(way, "Username"), "\n");
-    if (is_sftp && has_key) {
-        put_with(out, "    key: ", id, ".key", IN_SECRETS);
-    }
-    if (!is_sftp || !has_key || text_of(way, "Password").n > 0) {
-        put_with(out, "    password: ", id, ".password", IN_SECRETS);
-    }
-    if (is_sftp && host_key.n > 0) {
-        put(out, "    host_keys: [", host_key, "]\n");
-    } else if (is_sftp) {
-        bytes_printf(out, "    host_keys: [] # get them with 'shardgate endpoints learn-host-key'\n");
-    } else if (ca.n > 0) {
-        put_with(out, "    ca: ", id, ".pem", IN_SECRETS);
-    } else {
-        bytes_printf(out, "    insecure: true # FTP is unencrypted: ask the bank for FTPS or SFTP\n");
-    }
-    if (timeout.n > 0) {
-        put(out, "    connect_timeout: ", timeout, "\n");
-    }
-    if (is_true(way, "DisabledEPSV")) {
-        bytes_printf(out, "    epsv: false\n");
-    }
-}
-
-static void put_agent(struct bytes *out, const struct yaml_node *agent)
-{
-    const struct yaml_node *sftp = gateway_get(agent, "SFTP");
-    const struct yaml_node *ftp = gateway_get(agent, "FTP");
-    struct span dir = text_of(gateway_get(agent, "Paths"), "Outbound");
-    while (dir.n > 1 && dir.p[dir.n - 1] == '/') {
-        dir.n--;
-    }
-    put(out, "  ", text_of(agent, "ID"), ":\n");
-    if (sftp != NULL || ftp != NULL) {
-        put_server(out, agent, sftp != NULL ? sftp : ftp, sftp != NULL);
-    } else {
-        bytes_printf(out, "    kind: directory\n");
-    }
-    put(out, "    drop_dir: ", dir, "\n");
-    put_with(out, "    staging_dir: ", dir, "-staging",
-             " # next to drop_dir, where the bank does not pick up files\n");
+    return text.n >= strlen(word) && gateway_is_same(span_of(text.p, strlen(word)), span_str(word));
 }
 
 /* --- Shards ---------------------------------------------------------------------------------------- */
 
-/* The pieces that most templates have; others stay, and are refused. */
-static void put_file_name(struct bytes *out, struct span template, struct span shard)
-{
-    static const struct {
-        const char *there, *here;
-    } pieces[] = {{"{{ date \"20060102\" }}", "{date:%Y%m%d}"}, {"{{ date \"150405\" }}", "{date:%H%M}"},
-                  {"{{ date \"1504\" }}", "{date:%H%M}"},       {"{{ date \"060102\" }}", "{date:%y%m%d}"},
-                  {"{{ .RoutingNumber }}", "{routing_number}"}, {"{{ .Index }}", "{sequence}"},
-                  {"{{ if .GPG }}.gpg{{ end }}", ""},           {"{{ .ShardName }}", NULL}};
-    struct bytes name = BYTES_NONE;
-    bool is_numbered = false;
-    for (size_t at = 0; at < template.n;) {
-        size_t i = 0;
-        size_t n = 0;
-        for (; i < sizeof pieces / sizeof pieces[0]; i++) {
-            n = strlen(pieces[i].there);
-            if (template.n - at >= n && memcmp(template.p + at, pieces[i].there, n) == 0) {
-                break;
-            }
-        }
-        if (i == sizeof pieces / sizeof pieces[0]) {
-            bytes_append(&name, template.p + at++, 1);
-            continue;
-        }
-        bytes_append_span(&name, pieces[i].here == NULL ? shard : span_str(pieces[i].here));
-        is_numbered |= strcmp(pieces[i].there, "{{ .Index }}") == 0;
-        at += n;
-    }
-    if (name.n > 0) {
-        put(out, "    file_name: ", span_bytes(&name),
-            is_numbered ? "\n" : " # add {sequence}: with the time alone, two files can get the same name\n");
-    }
-    bytes_release(&name);
-}
-
 /* Weekdays, holidays or not. */
 static bool is_all_days(const struct yaml_node *shard)
 {
-    return is_word(text_of(gateway_get(shard, "Cutoffs"), "On"), "all-days");
+    return gateway_is_same(gateway_text(shard, "Cutoffs.On"), span_str("all-days"));
 }
 
 static void put_windows(struct bytes *out, const struct yaml_node *shard)
 {
-    const struct yaml_node *cutoffs = gateway_get(shard, "Cutoffs");
-    const struct yaml_node *at = gateway_get(cutoffs, "Windows");
-    put(out, "    windows:\n      zone: ", text_of(cutoffs, "Timezone"), "\n");
+    const struct yaml_node *at = gateway_get(shard, "Cutoffs.Windows");
+    struct span zone = gateway_text(shard, "Cutoffs.Timezone");
+    gateway_put(out, "    windows:\n      zone: ", zone.n > 0 ? zone : span_str("UTC"), "", "\n");
     if (is_all_days(shard)) {
         bytes_printf(out, "      calendar: weekdays\n");
     }
-    bytes_printf(out, "      at:\n");
-    for (size_t i = 0; at != NULL && at->kind == YAML_LIST && i < at->count; i++) {
+    bytes_printf(out, "      at:%s\n", gateway_count(at) > 0 ? "" : " \"FILL IN: a list of cutoffs\"");
+    for (size_t i = 0; i < gateway_count(at); i++) {
         bytes_printf(out, "        - {name: W%zu", i + 1);
-        put(out, ", close_at: ", at->items[i]->text, "}\n");
+        gateway_put(out, ", close_at: ", at->items[i]->text, "", "}\n");
     }
 }
 
 static void put_limits(struct bytes *out, const struct yaml_node *shard)
 {
-    const struct yaml_node *c = gateway_get(gateway_get(shard, "Mergable"), "Conditions");
-    struct span lines = text_of(c, "MaxLines");
-    struct span cents = text_of(c, "MaxDollarAmount");
-    if (lines.n + cents.n > 0) {
-        bytes_printf(out, "    limits: {");
-        put(out, lines.n > 0 ? "max_lines: " : "max_file_cents: ", lines.n > 0 ? lines : cents, "");
-        if (lines.n > 0 && cents.n > 0) {
-            put(out, ", max_file_cents: ", cents, "");
+    static const char *const limits[][2] = {{"MaxLines", "max_lines"}, {"MaxDollarAmount", "max_file_cents"}};
+    const struct yaml_node *conditions = gateway_get(shard, "Mergable.Conditions");
+    const char *head = "    limits:\n";
+    for (size_t i = 0; i < sizeof limits / sizeof limits[0]; i++) {
+        if (gateway_is_set(conditions, limits[i][0])) {
+            bytes_printf(out, "%s      %s", head, limits[i][1]);
+            gateway_put(out, ": ", gateway_text(conditions, limits[i][0]), "", "\n");
+            head = "";
         }
-        bytes_printf(out, "}\n");
-    }
-    if (is_word(text_of(gateway_get(shard, "Output"), "Format"), "base64")) {
-        bytes_printf(out, "    output: {encoding: base64}\n");
     }
 }
 
-static const struct yaml_node *named(const struct yaml_node *list, const char *key, struct span name)
+static void put_output(struct bytes *out, const struct yaml_node *shard)
 {
-    for (size_t i = 0; list != NULL && list->kind == YAML_LIST && i < list->count; i++) {
-        if (span_eq(text_of(list->items[i], key), name)) {
-            return list->items[i];
-        }
+    struct span format = gateway_text(shard, "Output.Format");
+    bool is_base64 = starts_with(format, "base64");
+    bool is_crlf = format.n > 5 && gateway_is_same(span_of(format.p + format.n - 5, 5), span_str("-crlf"));
+    if (is_base64 && gateway_encrypts(shard)) {
+        bytes_printf(
+            out, "    output: \"FILL IN: Shardgate cannot encode an encrypted file in base64. Remove this "
+                 "line if the bank takes ASCII armor\"\n");
+    } else if (is_base64 || starts_with(format, "nacha")) {
+        bytes_printf(out, "    output: {line_ends: %s, encoding: %s}\n", is_crlf ? "crlf" : "lf",
+                     is_base64 ? "base64" : "none");
+    } else if (format.n > 0 && !gateway_is_same(format, span_str("encrypted-bytes"))) {
+        gateway_put(out, "    output: \"FILL IN: unknown format\" # was ", format, "", "\n");
     }
-    return NULL;
 }
 
-/* Of shards whose files are fetched there: the agent's directories, but for the one that ours go to. */
+static struct span inbound_dir(const struct yaml_node *agent, const char *path)
+{
+    struct span dir = gateway_text(agent, path);
+    while (dir.n > 1 && dir.p[dir.n - 1] == '/') {
+        dir.n--;
+    }
+    return dir;
+}
+
+/* A directory that serves several purposes is fetched once, and its files are told apart by content. */
 static void put_inbound(struct bytes *out, const struct yaml_node *odfi, const struct yaml_node *agent,
                         struct span shard)
 {
     static const char *const dirs[][2] = {
-        {"Inbound", "auto"}, {"Return", "returns"}, {"Reconciliation", "reconciliation"}};
+        {"Paths.Inbound", "auto"}, {"Paths.Return", "returns"}, {"Paths.Reconciliation", "reconciliation"}};
+    const size_t count = sizeof dirs / sizeof dirs[0];
     const struct yaml_node *names = gateway_get(odfi, "ShardNames");
-    struct span every = text_of(odfi, "Interval");
-    bool keeps = is_true(gateway_get(odfi, "Storage"), "KeepRemoteFiles");
-    bool is_meant = false;
+    bool is_fetched = names != NULL && gateway_is_same(gateway_text(odfi, "ShardNames"), shard);
     const char *head = "    inbound:\n";
-    for (size_t i = 0; names != NULL && names->kind == YAML_LIST && i < names->count; i++) {
-        is_meant = is_meant || span_eq(names->items[i]->text, shard);
+    for (size_t i = 0; i < gateway_count(names); i++) {
+        is_fetched = is_fetched || gateway_is_same(names->items[i]->text, shard);
     }
-    for (size_t i = 0; is_meant && i < sizeof dirs / sizeof dirs[0]; i++) {
-        struct span dir = text_of(gateway_get(agent, "Paths"), dirs[i][0]);
-        if (dir.n == 0) {
+    for (size_t i = 0; is_fetched && i < count; i++) {
+        struct span dir = inbound_dir(agent, dirs[i][0]);
+        bool is_first = dir.n > 0;
+        bool is_shared = false;
+        for (size_t k = 0; k < count; k++) {
+            bool is_same = k != i && span_eq(dir, inbound_dir(agent, dirs[k][0]));
+            is_first = is_first && !(is_same && k < i);
+            is_shared = is_shared || is_same;
+        }
+        if (!is_first) {
             continue;
         }
-        bytes_printf(out, "%s      - {kind: %s, after: %s", head, dirs[i][1], keeps ? "keep" : "delete");
+        bytes_printf(out, "%s      - {kind: %s, after: %s", head, is_shared ? "auto" : dirs[i][1],
+                     gateway_is_set(odfi, "Storage.KeepRemoteFiles") ? "keep" : "delete");
         head = "";
-        put(out, ", dir: ", dir, "");
-        if (every.n > 0) {
-            put(out, ", every: ", every, "");
+        gateway_put(out, ", dir: ", dir, "", "");
+        if (gateway_is_set(odfi, "Interval")) {
+            gateway_put(out, ", every: ", gateway_text(odfi, "Interval"), "", "");
         }
         bytes_printf(out, "}\n");
     }
 }
 
-/* Of a shard there: nobody but its owner knows it. */
+/* achgateway's configuration has no routing numbers. */
 static void put_number(struct bytes *out, const char *head, struct span name, const char *tail)
 {
     struct bytes text = BYTES_NONE;
     bytes_printf(&text, "FILL IN: routing number of ");
     bytes_append_span(&text, name);
-    put(out, head, span_bytes(&text), tail);
+    gateway_put(out, head, span_bytes(&text), "", tail);
     bytes_release(&text);
 }
 
 static void put_shard(struct bytes *out, const struct yaml_node *gateway, const struct yaml_node *shard)
 {
-    const struct yaml_node *upload = gateway_get(gateway, "Upload");
-    struct span name = text_of(shard, "Name");
-    struct span agent = text_of(shard, "UploadAgent");
-    agent = agent.n > 0 ? agent : text_of(upload, "DefaultAgentID");
-    put_number(out, "  ", name, ":\n");
-    put(out, "    endpoint: ", agent, "\n");
-    bytes_printf(out, "    destination_name: " FILL_IN "\n    origin: " FILL_IN "\n    origin_name: " FILL_IN
-                      "\n    originators: [company]\n");
+    struct span name = gateway_text(shard, "Name");
+    put_number(out, "  ", name, ":\n    endpoint: ");
+    gateway_put_endpoint_name(out, gateway, shard);
+    bytes_printf(out, "\n    destination_name: " FILL_IN "\n    origin: " FILL_IN
+                      "\n    origin_name: " FILL_IN "\n    originators: [company]\n");
     put_windows(out, shard);
-    put_file_name(out, text_of(shard, "OutboundFilenameTemplate"), name);
+    gateway_put_file_name(out, shard);
     put_limits(out, shard);
-    put_inbound(out, gateway_get(gateway_get(gateway, "Inbound"), "ODFI"),
-                named(gateway_get(upload, "Agents"), "ID", agent), name);
+    put_output(out, shard);
+    put_inbound(out, gateway_get(gateway, "Inbound.ODFI"), gateway_agent(gateway, shard), name);
+}
+
+/* --- Events ------------------------------------------------------------------------------------------ */
+
+static void put_types(struct bytes *out, const struct yaml_node *processors)
+{
+    const struct yaml_node *recon = gateway_get(processors, "Reconciliation");
+    bool reconciles = gateway_is_set(recon, "Enabled");
+    /* Versions without the two keys always produce file events. */
+    bool chooses =
+        gateway_get(recon, "ProduceFileEvents") != NULL || gateway_get(recon, "ProduceEntryEvents") != NULL;
+    const struct {
+        enum receipt_kind kind;
+        bool is_sent;
+        const char *exclusion;
+    } types[] = {
+        {RECEIPT_RETURNS, gateway_is_set(processors, "Returns.Enabled"), "Incoming.ExcludeReturns"},
+        {RECEIPT_CORRECTIONS, gateway_is_set(processors, "Corrections.Enabled"),
+         "Incoming.ExcludeCorrections"},
+        {RECEIPT_PRENOTES, gateway_is_set(processors, "Prenotes.Enabled"), "Incoming.ExcludePrenotes"},
+        {RECEIPT_RECONCILIATION, reconciles && (!chooses || gateway_is_set(recon, "ProduceFileEvents")),
+         "Incoming.ExcludeReconciliations"},
+        {RECEIPT_ENTRY, reconciles && gateway_is_set(recon, "ProduceEntryEvents"), NULL},
+        {RECEIPT_INCOMING, gateway_is_set(processors, "Incoming.Enabled"), NULL}};
+    const char *head = "    incoming_also:\n";
+
+    bytes_printf(out, "    types: [%s, %s, %s", receipt_type(RECEIPT_UPLOADED),
+                 receipt_type(RECEIPT_CANCELLED), receipt_type(RECEIPT_INVALID));
+    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+        if (types[i].is_sent) {
+            bytes_printf(out, ", %s", receipt_type(types[i].kind));
+        }
+    }
+    bytes_printf(out, "]\n");
+    for (size_t i = 0; gateway_is_set(processors, "Incoming.Enabled") && i < sizeof types / sizeof types[0];
+         i++) {
+        if (types[i].exclusion != NULL && !gateway_is_set(processors, types[i].exclusion)) {
+            bytes_printf(out, "%s      - %s\n", head, receipt_type(types[i].kind));
+            head = "";
+        }
+    }
+}
+
+static void put_hook(struct bytes *out, const struct yaml_node *gateway)
+{
+    struct span url = gateway_text(gateway, "Events.Webhook.Endpoint");
+    if (url.n == 0) {
+        return;
+    }
+    gateway_put(out, "hooks:\n  achgateway:\n    url: ", url, "", "\n");
+    bytes_printf(out, "    secret: achgateway.key # in secrets_dir\n    form: achgateway\n");
+    /* Events that achgateway encrypts must not go over plain HTTP. */
+    if (starts_with(url, "http://") && !gateway_is_set(gateway, "Events.Transform.Encryption")) {
+        bytes_printf(out, "    insecure: true\n");
+    }
+    if (gateway_get(gateway, "Inbound.ODFI") != NULL) {
+        put_types(out, gateway_get(gateway, "Inbound.ODFI.Processors"));
+    }
+}
+
+/* --- The cluster file ---------------------------------------------------------------------------------- */
+
+static void put_head(struct bytes *out, const struct yaml_node *gateway, json_t *keys)
+{
+    struct bytes placeholders = BYTES_NONE;
+    bytes_printf(out, "# Written by 'shardgate import achgateway'. Complete each marked value, then run "
+                      "'shardgate apply -f FILE --check'.\n# Merge shards that share a routing number into "
+                      "one shard with streams: see docs/achgateway.md\n");
+    gateway_keys(gateway, keys, &placeholders);
+    if (placeholders.n > 0) {
+        bytes_printf(out,
+                     "\n# These settings were not carried over. Act on each line, and then delete it.\n");
+        bytes_append_span(out, span_bytes(&placeholders));
+        bytes_printf(out, "\n");
+    }
+    bytes_release(&placeholders);
 }
 
 static void put_cluster(struct bytes *out, const struct yaml_node *gateway)
 {
-    const struct yaml_node *agents = gateway_get(gateway_get(gateway, "Upload"), "Agents");
-    const struct yaml_node *shards = gateway_get(gateway_get(gateway, "Sharding"), "Shards");
-    struct span url = text_of(gateway_get(gateway_get(gateway, "Events"), "Webhook"), "Endpoint");
-    bytes_printf(out, "# Written by 'shardgate import achgateway'. Complete each marked value, then run "
-                      "'shardgate apply -f FILE --check'.\n# Merge shards that share a routing number into "
-                      "one shard with streams: see docs/achgateway.md\nendpoints:\n");
+    const struct yaml_node *shards = gateway_get(gateway, "Sharding.Shards");
     bool has_all_days = false;
     for (size_t i = 0; i < shards->count; i++) {
         has_all_days = has_all_days || is_all_days(shards->items[i]);
     }
-    for (size_t i = 0; agents != NULL && agents->kind == YAML_LIST && i < agents->count; i++) {
-        put_agent(out, agents->items[i]);
-    }
+    gateway_put_endpoints(out, gateway);
     bytes_printf(out,
                  "originators:\n  company: # one for each company in your files\n    company_name: " FILL_IN
                  "\n    company_id: " FILL_IN "\n%sshards:\n",
@@ -278,43 +227,66 @@ static void put_cluster(struct bytes *out, const struct yaml_node *gateway)
     for (size_t i = 0; i < shards->count; i++) {
         put_shard(out, gateway, shards->items[i]);
     }
-    if (url.n > 0) {
-        bool is_clear = url.n > 7 && strncasecmp((const char *)url.p, "http://", 7) == 0;
-        put(out, "hooks:\n  achgateway:\n    url: ", url, "\n");
-        bytes_printf(out, "    secret: achgateway.key # in secrets_dir\n    form: achgateway\n%s",
-                     is_clear ? "    insecure: true\n" : "");
+    put_hook(out, gateway);
+}
+
+/* --- The node file --------------------------------------------------------------------------------------- */
+
+/* Each agent has its own list there. Here one list covers every outgoing connection. */
+static void put_allowed(struct bytes *out, const struct yaml_node *gateway)
+{
+    const struct yaml_node *agents = gateway_get(gateway, "Upload.Agents");
+    bool has_others = gateway_is_set(gateway, "Events.Webhook.Endpoint");
+    const char *head = "allowed_addresses:\n";
+    for (size_t i = 0; i < gateway_count(agents); i++) {
+        struct span list = gateway_text(agents->items[i], "AllowedIPs");
+        has_others = has_others || list.n == 0;
+        for (size_t from = 0, at = 0; at <= list.n; at++) {
+            if (at < list.n && list.p[at] != ',' && list.p[at] != ' ') {
+                continue;
+            }
+            if (at > from) {
+                bytes_printf(out, "%s", head);
+                gateway_put(out, "  - ", span_of(list.p + from, at - from), "", "\n");
+                head = "";
+            }
+            from = at + 1;
+        }
+    }
+    if (head[0] == '\0' && has_others) {
+        bytes_printf(out, "  - \"FILL IN: the addresses of all other endpoints and webhooks\"\n");
     }
 }
 
-/* --- Nodes ------------------------------------------------------------------------------------------- */
-
 static void put_node(struct bytes *out, const struct yaml_node *gateway)
 {
-    const struct yaml_node *sharding = gateway_get(gateway, "Sharding");
-    const struct yaml_node *shards = gateway_get(sharding, "Shards");
-    const struct yaml_node *mappings = gateway_get(sharding, "Mappings");
-    struct span otherwise = text_of(sharding, "Default");
-    struct span address = text_of(gateway_get(gateway_get(gateway, "Inbound"), "HTTP"), "BindAddress");
+    const struct yaml_node *shards = gateway_get(gateway, "Sharding.Shards");
+    const struct yaml_node *mappings = gateway_get(gateway, "Sharding.Mappings");
+    struct span otherwise = gateway_text(gateway, "Sharding.Default");
+    struct span address = gateway_text(gateway, "Inbound.HTTP.BindAddress");
     bool has_host = address.n > 0 && address.p[0] != ':';
-    bytes_printf(out, "# Written by 'shardgate import achgateway'. Add this to every node file.\n");
     struct bytes http = BYTES_NONE;
+
+    bytes_printf(out, "# Written by 'shardgate import achgateway'. Add this to every node file.\n");
     bytes_printf(&http, "%s", has_host ? "" : "127.0.0.1");
     bytes_append_span(&http, address.n > 0 ? address : span_str(":8484"));
-    put(out, "http: ", span_bytes(&http), "\ncompat: achgateway\nachgateway:\n  shards:\n");
+    gateway_put(out, "http: ", span_bytes(&http), "",
+                has_host ? "\n" : " # to serve other machines, change the host and set tls\n");
     bytes_release(&http);
+    put_allowed(out, gateway);
+    bytes_printf(out, "compat: achgateway\nachgateway:\n  shards:\n");
     for (size_t i = 0; i < shards->count; i++) {
-        struct span name = text_of(shards->items[i], "Name");
-        put(out, "    ", name, ": ");
+        struct span name = gateway_text(shards->items[i], "Name");
+        gateway_put(out, "    ", name, "", ": ");
         put_number(out, "{routing_number: ", name, "}\n");
     }
-    bool has_any = mappings != NULL && mappings->kind == YAML_LIST && mappings->count > 0;
-    bytes_printf(out, "%s", has_any ? "  mappings:\n" : "");
-    for (size_t i = 0; has_any && i < mappings->count; i++) {
-        put(out, "    ", text_of(mappings->items[i], "ShardKey"), ": ");
-        put(out, "", text_of(mappings->items[i], "ShardName"), "\n");
+    for (size_t i = 0; i < gateway_count(mappings); i++) {
+        gateway_put(out, i == 0 ? "  mappings:\n    " : "    ", gateway_text(mappings->items[i], "ShardKey"),
+                    "", ": ");
+        gateway_put(out, "", gateway_text(mappings->items[i], "ShardName"), "", "\n");
     }
     if (otherwise.n > 0) {
-        put(out, "  default: ", otherwise, "\n");
+        gateway_put(out, "  default: ", otherwise, "", "\n");
     }
 }
 
@@ -327,10 +299,10 @@ enum sg_err gateway_import(const char *source, struct span text, struct gateway_
     *out = (struct gateway_import){.keys = json_array()};
     const struct yaml_node *root = yaml_load(&r, text);
     const struct yaml_node *gateway = gateway_get(root, "ACHGateway");
-    const struct yaml_node *shards = gateway_get(gateway_get(gateway, "Sharding"), "Shards");
+    const struct yaml_node *shards = gateway_get(gateway, "Sharding.Shards");
     bool is_good = root != NULL && shards != NULL && shards->kind == YAML_LIST;
     if (is_good) {
-        gateway_keys(gateway, out->keys);
+        put_head(&out->cluster, gateway, out->keys);
         put_cluster(&out->cluster, gateway);
         put_node(&out->node, gateway);
     } else if (root != NULL) {

@@ -1,7 +1,7 @@
 /* A configuration file of achgateway, as ours (docs/achgateway.md). Pure.
  *
  * That file knows no routing numbers, no companies and none of our secrets: where those belong stands a text that
- * 'shardgate apply' refuses, so that nothing is forgotten. */
+ * 'shardgate apply' refuses, so that nothing is forgotten. So does a setting that has no equivalent. */
 #ifndef SUPERVISOR_ACHGATEWAY_IMPORT_GATEWAY_IMPORT_H
 #define SUPERVISOR_ACHGATEWAY_IMPORT_GATEWAY_IMPORT_H
 
@@ -22,10 +22,5 @@ struct gateway_import {
 MUST_USE enum sg_err gateway_import(const char *source, struct span text, struct gateway_import *out,
                                     char *why, size_t why_size);
 void gateway_import_release(struct gateway_import *i);
-
-/* gateway_keys.c: the keys below a node of that file, each once, with what has taken their place; appended to keys. */
-void gateway_keys(const struct yaml_node *root, json_t *keys);
-/* The value of a key, in any case, as achgateway reads them; NULL: it is absent. */
-const struct yaml_node *gateway_get(const struct yaml_node *map, const char *key);
 
 #endif

@@ -28,6 +28,7 @@ struct program {
     const char *secret; /* By which it is known here. */
     enum manner manner;
     uint64_t slow_ms;
+    uint32_t retry_after_ms;
     uint64_t seen[SEEN_MAX]; /* Cursors, each when it came first. */
     size_t seen_count, requests_count, repeated_count;
 };
@@ -99,6 +100,7 @@ static void on_visit(struct task *t)
     }
     post->is_taken = manner == ANSWERS || manner == DECIDES || manner == ECHOES;
     (void)snprintf(post->text, sizeof post->text, "%s", manner == REFUSES ? "status 500" : "no answer");
+    post->retry_after_ms = v->program->retry_after_ms;
     mem_free(v);
     post->done(post);
 }
@@ -436,6 +438,27 @@ static void test_the_deadline_decides(void **state)
     }
 }
 
+/* The pause holds back events and screening requests, and does not move the screening deadline. */
+static void test_retry_after(void **state)
+{
+    (void)state;
+    struct outside o;
+    struct world *w = world_screened(&o, SCREENING_ACCEPT);
+    o.programs[0].manner = o.programs[2].manner = REFUSES;
+    o.programs[0].retry_after_ms = o.programs[2].retry_after_ms = (uint32_t)(10 * MINUTE_MS);
+    (void)world_elect(w);
+    happen(w, 0);
+    world_run(w, 9 * MINUTE_MS);
+    assert_int_equal(o.programs[0].requests_count, 1);
+    assert_int_equal(o.programs[2].requests_count, 1);
+    assert_int_equal(state_of(w, "t0-1"), TRANSFER_PENDING);
+    assert_int_equal(world_events(w, "webhook.failing"), 1);
+    o.programs[0].manner = ANSWERS;
+    world_run(w, 2 * MINUTE_MS);
+    must_have_all(w, &o.programs[0]);
+    end(w, &o);
+}
+
 /* A leader whose clock nobody has confirmed does not know what is over. */
 static void test_no_deadline_ends_by_an_unknown_clock(void **state)
 {
@@ -532,6 +555,7 @@ int main(void)
         cmocka_unit_test(test_rest),
         cmocka_unit_test(test_answers_decide),
         cmocka_unit_test(test_the_deadline_decides),
+        cmocka_unit_test(test_retry_after),
         cmocka_unit_test(test_no_deadline_ends_by_an_unknown_clock),
         cmocka_unit_test(test_one_that_is_back_is_asked),
         cmocka_unit_test(test_a_reason_that_comes_back),

@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "shard/ach/rules/validate.h"
 #include "shard/ports/poster.h"
+#include "shard/state/files/receipt.h"
 #include "shard/state/inbound/inbound.h"
 #include "tests/support/ach_sample.h"
 #include "tests/support/duty_world.h"
@@ -27,6 +29,7 @@ struct program {
     size_t requests_count;
     size_t refuses_from, refuses_to; /* Requests by number, from 1. */
     size_t open_count;
+    size_t entries_count;
     char heard[1000]; /* "uploaded f1 SD-live, ..." */
 };
 
@@ -40,8 +43,15 @@ static void hear(struct program *p, const struct receipt *r)
 {
     static const char *const kinds[RECEIPT_KINDS] = {"uploaded",       "cancelled",   "invalid",
                                                      "returns",        "corrections", "prenotes",
-                                                     "reconciliation", "incoming"};
+                                                     "reconciliation", "incoming",    "entry"};
     size_t n = strlen(p->heard);
+    if (r->kind == RECEIPT_ENTRY) { /* Each has its number as its amount. */
+        char amount[24];
+        (void)snprintf(amount, sizeof amount, "%010zu", ++p->entries_count);
+        assert_int_equal(r->content.n, 2 * 95);
+        assert_memory_equal(r->content.p + 95 + 29, amount, 10);
+        return;
+    }
     (void)snprintf(p->heard + n, sizeof p->heard - n, "%s%s %.*s %.*s", n == 0 ? "" : ", ", kinds[r->kind],
                    (int)r->file.n, (const char *)r->file.p, (int)r->shard_key.n,
                    (const char *)r->shard_key.p);
@@ -143,6 +153,31 @@ static void cut_off(struct world *w)
     world_close(w, "M1");
     duties_told(&w->current->duties, COMMAND_CLOSE);
     world_run(w, MINUTE_MS);
+}
+
+static void receive(struct world *w, struct span file)
+{
+    const struct sha256 sha256 = sha256_of(file);
+    struct command c = {
+        .kind = COMMAND_INBOUND,
+        .inbound = {
+            .step = INBOUND_STEP_BEGIN, .name = span_str("IN.ach"), .size_bytes = file.n, .sha256 = sha256}};
+    assert_int_equal(world_apply(w, &c), SG_OK);
+    for (size_t at = 0; at < file.n; at += INBOUND_PIECE_BYTES) {
+        struct bytes packed = BYTES_NONE;
+        size_t n = file.n - at < INBOUND_PIECE_BYTES ? file.n - at : INBOUND_PIECE_BYTES;
+        state_inbound_pack(NULL, 0, 0, &sha256, at, span_of(file.p + at, n), &packed);
+        c = (struct command){.kind = COMMAND_INBOUND,
+                             .inbound = {.step = INBOUND_STEP_PIECE,
+                                         .number = 1,
+                                         .sha256 = sha256,
+                                         .from = at,
+                                         .data = span_bytes(&packed)}};
+        assert_int_equal(world_apply(w, &c), SG_OK);
+        bytes_release(&packed);
+    }
+    duties_told(&w->current->duties, COMMAND_INBOUND);
+    world_run(w, 5 * MINUTE_MS);
 }
 
 /* --- Tests --------------------------------------------------------------------------------------------- */
@@ -253,26 +288,64 @@ static void test_files_of_the_bank(void **state)
         "9000001000001000000020018200002000000000000000000002599\n";
     struct program p;
     struct world *w = world_with(&p);
-    struct bytes packed = BYTES_NONE;
-    struct span file = span_str(others);
     (void)state;
     p.refuses_from = p.refuses_to = 2;
     (void)world_elect(w);
-    struct command c = {.kind = COMMAND_INBOUND, .inbound = {.step = INBOUND_STEP_BEGIN}};
-    c.inbound.name = span_str("IN.ach");
-    c.inbound.size_bytes = file.n;
-    c.inbound.sha256 = sha256_of(file);
-    assert_int_equal(world_apply(w, &c), SG_OK);
-    state_inbound_pack(NULL, 0, 0, &c.inbound.sha256, 0, file, &packed);
-    c.inbound =
-        (struct command){.inbound = {.step = INBOUND_STEP_PIECE, .number = 1, .sha256 = c.inbound.sha256}}
-            .inbound;
-    c.inbound.data = span_bytes(&packed);
-    assert_int_equal(world_apply(w, &c), SG_OK);
-    duties_told(&w->current->duties, COMMAND_INBOUND);
-    world_run(w, 5 * MINUTE_MS);
+    receive(w, span_str(others));
     assert_string_equal(p.heard, "prenotes  , incoming  ");
-    bytes_release(&packed);
+    end(w, &p);
+}
+
+static void test_cancelled_before_it_arrives(void **state)
+{
+    struct program p;
+    struct world *w = world_with(&p);
+    struct command c = {.kind = COMMAND_CANCEL,
+                        .cancel = {.id = span_str("f2.ach-1"),
+                                   .reason = span_str(RECEIPT_CANCEL_REASON "customer-7"),
+                                   .ahead = true}};
+    (void)state;
+    (void)world_elect(w);
+    assert_int_equal(world_apply(w, &c), SG_OK);
+    world_kill(w->current);
+    (void)world_elect(w);
+    submit(w);
+    cut_off(w);
+    assert_string_equal(p.heard, "cancelled f2 customer-7, uploaded f1 SD-live");
+    end(w, &p);
+}
+
+/* More entries than one read takes, in more than one piece, with a failure among them. */
+static void test_chosen_types(void **state)
+{
+    struct span types[] = {span_str("IncomingFile"), span_str("ReconciliationEntry")};
+    struct span also = span_str("ReconciliationFile");
+    const size_t count = RECEIPT_MEMBERS + 3;
+    struct program p;
+    struct world *w = world_with(&p);
+    struct bytes file = BYTES_NONE;
+    char odfi[9];
+    (void)state;
+    hook.types = types;
+    hook.types_count = 2;
+    hook.incoming_also = &also;
+    hook.incoming_also_count = 1;
+    world_apply_settings(w, 3);
+    p.refuses_from = p.refuses_to = 700;
+    (void)world_elect(w);
+    submit(w);
+    cut_off(w);
+    ach_odfi(&w->settings->shard, odfi);
+    bytes_printf(&file, "%-94s\n5220%-36s1987654321PPDRENT            2611243291%s0000001\n",
+                 "101 091000019 0210000212611251200A094101", "OURS", odfi);
+    for (size_t i = 1; i <= count; i++) {
+        bytes_printf(&file, "622091000019%-17s%010zu%-15s%-24s0%s%07zu\n", "551", i, "", "PAT DOE", odfi, i);
+    }
+    bytes_printf(&file, "8220%06zu%069d%s0000001\n9%093d\n", count, 0, odfi, 0);
+    receive(w, span_bytes(&file));
+    assert_string_equal(p.heard, "incoming  ");
+    assert_int_equal(p.entries_count, count);
+    bytes_release(&file);
     end(w, &p);
 }
 
@@ -283,6 +356,8 @@ int main(void)
         cmocka_unit_test(test_trouble_between_two),
         cmocka_unit_test(test_behind_by_two_files),
         cmocka_unit_test(test_cancelled),
+        cmocka_unit_test(test_cancelled_before_it_arrives),
+        cmocka_unit_test(test_chosen_types),
         cmocka_unit_test(test_refused),
         cmocka_unit_test(test_files_of_the_bank),
     };

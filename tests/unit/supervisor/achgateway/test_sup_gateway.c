@@ -17,6 +17,7 @@
 #include "tests/support/web.h"
 
 #define A "231380104"
+#define DAY day_of(2026, 11, 23)
 #define HOST " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
 #define NINES                                                                                          \
     "999999999999999999999999999999999999999999999999999999999999999999999999999999999999999999999999" \
@@ -72,7 +73,7 @@ static void test_an_object_is_the_same_file(void **state)
     char why[200] = "";
     const char *line = text;
     (void)state;
-    if (ach_json_read(span_str(object), &out, why, sizeof why) != SG_OK) {
+    if (ach_json_read(span_str(object), DAY, &out, why, sizeof why) != SG_OK) {
         fail_msg("%s", why);
     }
     assert_int_equal(out.n, 10 * 95);
@@ -117,18 +118,101 @@ static void test_objects_that_are_no_files(void **state)
          "{\"fileHeader\":{\"immediateDestination\":\"1\",\"immediateOrigin\":\"1\"},\"batches\":[{"
          "\"entryDetails\":[1]}]}",
          "batches[0].entryDetails[0].transactionCode: expected an object"},
-        {"batches that balance themselves",
-         "{\"fileHeader\":{\"immediateDestination\":\"1\","
-         "\"immediateOrigin\":\"1\"},\"batches\":[{\"offset\":{}}]}",
-         "batches[0].offset: not supported"},
+        {"two amounts in different cases", WITH("", "", ",\"Amount\":2"), "amount: this key occurs twice"},
+        {"addenda that would be lost", WITH("", "", ",\"addenda05\":{}"), "addenda05: expected a list"},
+        {"an accent in an account", WITH("", "", ",\"DFIAccountNumber\":\"1\\u00c0\""),
+         "only printable ASCII"},
+        {"IAT with the domestic layout", WITH("", ",\"standardEntryClassCode\":\"IAT\"", ""),
+         "belong in IATBatches"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bytes out = BYTES_NONE;
         char why[200] = "";
-        assert_int_equal(ach_json_read(span_str(rows[i].object), &out, why, sizeof why), SG_INVALID);
+        assert_int_equal(ach_json_read(span_str(rows[i].object), DAY, &out, why, sizeof why), SG_INVALID);
         if (strstr(why, rows[i].why) == NULL) {
             fail_msg("%s: %s", rows[i].reason, why);
+        }
+        bytes_release(&out);
+    }
+}
+
+/* Return the NACHA text of JSON that is written with ' for ". */
+static struct bytes converted(const char *json)
+{
+    struct bytes input = BYTES_NONE, out = BYTES_NONE;
+    char why[200] = "";
+    for (const char *c = json; *c != '\0'; c++) {
+        bytes_append(&input, *c == '\'' ? "\"" : c, 1);
+    }
+    if (ach_json_read(span_bytes(&input), DAY, &out, why, sizeof why) != SG_OK) {
+        fail_msg("%s: %s", json, why);
+    }
+    bytes_release(&input);
+    return out;
+}
+
+#define FILE_OF(header, rest) \
+    "{'FileHeader':{'ImmediateDestination':'1','immediateorigin':'1'" header "}," rest "}"
+#define BATCH_OF(header, batch, entry, more)                                                      \
+    FILE_OF(header, "'Batches':[null,{'BatchHeader':{'odfiIdentification':'121042882'" batch "}," \
+                    "'EntryDetails':[null,{'TransactionCode':22,'Amount':75" entry "}]" more "}]")
+#define IN_FILE(keys) BATCH_OF("," keys, "", "", "")
+#define IN_BATCH(keys) BATCH_OF("", "," keys, "", "")
+#define IN_ENTRY(keys) BATCH_OF("", "", "," keys, "")
+#define CTX(name) \
+    BATCH_OF("", ",'standardEntryClassCode':'CTX'", ",'individualName':'" name "','addenda05':[{},{}]", "")
+#define OFFSET ",'offset':{'routingNumber':'091000019','accountNumber':'88','accountType':'savings'}"
+#define IAT                                                                                                \
+    FILE_OF(                                                                                               \
+        "",                                                                                                \
+        "'iatBatches':[{'IATBatchHeader':{'standardEntryClassCode':'IAT','ODFIIdentification':'12104288'," \
+        "'ISODestinationCountryCode':'CA'},'IATEntryDetails':[{'DFIAccountNumber':'77','amount':5,"        \
+        "'addenda10':{'foreignPaymentAmount':5,'name':'MAPLE'},'addenda17':[{},{}]}]}]")
+
+static void test_defaults_and_forms(void **state)
+{
+    static const struct {
+        const char *reason, *json;
+        size_t line, column;
+        const char *text;
+    } rows[] = {
+        {"a date in another case", IN_BATCH("'EffectiveEntryDate':'270115'"), 2, 70, "270115"},
+        {"addenda in another case", IN_ENTRY("'Addenda05':[{'PaymentRelatedInformation':'INV 7'}]"), 4, 1,
+         "705INV 7 "},
+        {"an ID in another case", IN_ENTRY("'IdentificationNumber':'E-7'"), 3, 40, "E-7 "},
+        {"a bank in another case", IN_ENTRY("'rdfiIdentification':'09100001','CheckDigit':'9'"), 3, 4,
+         "091000019"},
+        {"a whole routing number", IN_ENTRY("'RDFIIdentification':'091000019'"), 3, 4, "091000019"},
+        {"an empty time", IN_FILE("'fileCreationDate':'261120','fileCreationTime':''"), 1, 24, "2611200000A"},
+        {"no date", IN_FILE("'fileCreationDate':null"), 1, 24, "2611230000A"},
+        {"Go's zero time", IN_FILE("'fileCreationDate':'0001-01-01T00:00:00Z'"), 1, 24, "261123"},
+        {"a time with a zone", IN_FILE("'fileCreationTime':'2026-11-20T21:14:55.7-06:00'"), 1, 30, "2114"},
+        {"an American date", IN_BATCH("'effectiveEntryDate':'01/15/2027'"), 2, 70, "270115"},
+        {"a descriptive time", IN_BATCH("'companyDescriptiveDate':'2026-11-23T17:00:00Z'"), 2, 64, "SD1700"},
+        {"the same after SD", IN_BATCH("'companyDescriptiveDate':'SD2026-11-23T13:00:00Z'"), 2, 64, "SD1300"},
+        {"accents", IN_ENTRY("'individualName':'Ren\\u00e9e Wei\\u00df'"), 3, 55, "Renee Weiss "},
+        {"a long ID", IN_ENTRY("'identificationNumber':'0123456789abcdefgh'"), 3, 40, "0123456789abcde "},
+        {"a plain CTX name", CTX("Northwind Traders Inc"), 3, 55, "0002Northwind Trader  "},
+        {"a CTX name with its count", CTX("0002Northwind"), 3, 55, "0002Northwind "},
+        {"another bank's trace number", IN_ENTRY("'traceNumber':'999999990000007'"), 3, 80,
+         "121042880000001"},
+        {"the bank's own", IN_ENTRY("'traceNumber':'121042880000007'"), 3, 80, "121042880000007"},
+        {"an offset", BATCH_OF("", "", "", OFFSET), 4, 1,
+         "63709100001988               0000000075               OFFSET"},
+        {"its batch is mixed", BATCH_OF("", ",'serviceClassCode':220", "", OFFSET), 5, 1,
+         "82000000020009100001000000000075000000000075"},
+        {"an IAT header", IAT, 2, 39, "CA          IAT"},
+        {"an IAT entry", IAT, 3, 13, "0003             000000000577 "},
+        {"IAT addenda", IAT, 4, 1, "710   000000000000000005                      MAPLE"},
+        {"their sequence", IAT, 6, 84, "00020000001"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bytes out = converted(rows[i].json);
+        const char *line = (const char *)out.p + (rows[i].line - 1) * 95;
+        if (strncmp(line + rows[i].column - 1, rows[i].text, strlen(rows[i].text)) != 0) {
+            fail_msg("%s: %.94s", rows[i].reason, line);
         }
         bytes_release(&out);
     }
@@ -147,7 +231,7 @@ static void test_an_object_of_nothing(void **state)
         bytes_printf(&input, ",{}");
     }
     bytes_printf(&input, "]}]}");
-    assert_int_equal(ach_json_read(span_bytes(&input), &out, why, sizeof why), SG_INVALID);
+    assert_int_equal(ach_json_read(span_bytes(&input), DAY, &out, why, sizeof why), SG_INVALID);
     assert_non_null(strstr(why, "objects and lists"));
     assert_int_equal(out.n, 0);
     bytes_release(&input);
@@ -214,6 +298,7 @@ static void cancel(const struct request *request, struct reply *r)
 {
     struct span id = request_arg(request, "id");
     bool is_there = span_is(id, "f1.ach-1") || span_is(id, "f1.ach-2") || span_is(id, "f2.ach-1") ||
+                    (span_is(id, "f0.ach-1") && span_is(request_arg(request, "force"), "true")) ||
                     span_is(id, "f4.ach-1") || (span_is(id, "f4.ach-2") && looked_for++ > 0);
     *r = span_is(id, "f2.ach-2")   ? (struct reply){.err = SG_CONFLICT, .text = span_str("too late")}
          : span_is(id, "f3.ach-1") ? (struct reply){.err = SG_UNAVAILABLE, .text = span_str("no leader")}
@@ -305,7 +390,12 @@ static const struct {
      "{\"id\":\"f1\",\"shardKey\":\"customer-8\",\"successful\":true}"},
     {"partly too late", "DELETE /shards/customer-8/files/f2", FORM, "", 200, "\"successful\":false"},
     {"while it comes", "DELETE /shards/customer-8/files/f4", FORM, "", 200, "\"successful\":true"},
-    {"never seen", "DELETE /shards/customer-8/files/f0", FORM, "", 200, "\"successful\":false"},
+    {"before it arrives", "DELETE /shards/customer-8/files/f0", FORM, "", 200, "\"successful\":true"},
+    {"an ID that no file can have", "DELETE /shards/customer-8/files/a%20b", FORM, "", 200,
+     "\"successful\":false"},
+    {"JSON has no lines", "POST /shards/customer-8/files/f1", "application/json",
+     OBJECT(PAID ",{\"transactionCode\":22,\"RDFIIdentification\":\"091000018\"}"), 400,
+     "\"error\":\"batch 1, entry 2: "},
     {"nobody leads", "DELETE /shards/customer-8/files/f3", FORM, "", 503, "Cancel the file again"},
     {"shards", "GET /shards", FORM, "", 200,
      "{\"shards\":[{\"name\":\"SD-live\"},{\"name\":\"ND-live\"},{\"name\":\"021000021\"}]}"},
@@ -401,13 +491,10 @@ static void test_it_is_closed_by_default(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_an_object_is_the_same_file),
-        cmocka_unit_test(test_objects_that_are_no_files),
-        cmocka_unit_test(test_an_object_of_nothing),
-        cmocka_unit_test(test_keys_lead_to_shards),
-        cmocka_unit_test(test_requests),
-        cmocka_unit_test(test_a_long_file_taken_back),
-        cmocka_unit_test(test_pages_stay_out),
+        cmocka_unit_test(test_an_object_is_the_same_file), cmocka_unit_test(test_objects_that_are_no_files),
+        cmocka_unit_test(test_defaults_and_forms),         cmocka_unit_test(test_an_object_of_nothing),
+        cmocka_unit_test(test_keys_lead_to_shards),        cmocka_unit_test(test_requests),
+        cmocka_unit_test(test_a_long_file_taken_back),     cmocka_unit_test(test_pages_stay_out),
         cmocka_unit_test(test_it_is_closed_by_default),
     };
     return cmocka_run_group_tests(tests, write_text, NULL);

@@ -78,6 +78,13 @@ static void fill(struct bytes *text, const char *begin, const char *with)
     *text = out;
 }
 
+static void comment_out(struct bytes *text, const char *line)
+{
+    char *at = strstr((char *)text->p, line);
+    assert_non_null(at);
+    *at = '#';
+}
+
 static enum sg_err parse(const struct gateway_import *i, struct arena *a, struct cluster_settings *c,
                          char why[640])
 {
@@ -93,6 +100,12 @@ static void test_the_cluster(void **state)
     (void)state;
     import(&i);
     assert_int_equal(parse(&i, &a, &c, why), SG_INVALID);
+    assert_non_null(strstr(why, "FILL IN: Inbound.Kafka"));
+    comment_out(&i.cluster, "\"FILL IN: Inbound.Kafka");
+    assert_int_equal(parse(&i, &a, &c, why), SG_INVALID);
+    assert_non_null(strstr(why, "FILL IN: Sharding.Shards"));
+    comment_out(&i.cluster, "\"FILL IN: Sharding.Shards.surprise");
+    assert_int_equal(parse(&i, &a, &c, why), SG_INVALID);
     assert_non_null(strstr(why, "company_name"));
     fill(&i.cluster, "FILL IN: the value", "1234567890");
     assert_int_equal(parse(&i, &a, &c, why), SG_INVALID);
@@ -101,7 +114,7 @@ static void test_the_cluster(void **state)
     if (parse(&i, &a, &c, why) != SG_OK) {
         fail_msg("%s\n%s", why, (const char *)i.cluster.p);
     }
-    assert_non_null(strstr((const char *)i.cluster.p, "{date:%Y%m%d}-{date:%H%M}.ach\" # add {sequence}:"));
+    assert_non_null(strstr((const char *)i.cluster.p, "{date:%Y%m%d}-{date:%H%M00}.ach\" # add {sequence}:"));
     assert_int_equal(c.endpoints_count, 2);
     assert_int_equal(c.shards_count, 2);
     assert_int_equal(c.hooks_count, 1);
@@ -114,7 +127,7 @@ static void test_the_cluster(void **state)
         assert_int_equal(s->windows[0].close_minute, is_live ? 10 * 60 + 30 : 16 * 60 + 20);
         assert_int_equal(s->inbound_count, is_live ? 2 : 0);
         assert_int_equal(s->base64, !is_live);
-        assert_true(!is_live || span_is(s->file_name, "ACME-{date:%Y%m%d}-SD-live-{sequence}.ach"));
+        assert_true(!is_live || span_is(s->file_name, "ACME-{date:%Y%m%d}-SD-LIVE-{sequence}.ach"));
         assert_true(!is_live || s->max_lines == 5000);
     }
     arena_release(&a);
@@ -187,6 +200,84 @@ static void test_every_key_is_told(void **state)
     gateway_import_release(&i);
 }
 
+#define CONFIG(shard, agent, more)                                                             \
+    "ACHGateway: {Sharding: {Shards: [{Name: live one, UploadAgent: bank, Cutoffs: {Windows: " \
+    "['16:00']}" shard "}]}, "                                                                 \
+    "Upload: {Agents: [{ID: bank" agent "}]}" more "}"
+#define SFTP(keys) ", SFTP: {Hostname: h, Username: u" keys "}"
+#define OUT ", Paths: {Outbound: /out}"
+#define SHARD(keys) CONFIG(", " keys, SFTP("") OUT, "")
+#define NAME(template) SHARD("OutboundFilenameTemplate: '" template "'")
+#define MORE(keys) CONFIG("", SFTP("") OUT, ", " keys)
+#define GPG "PreUpload: {GPG: {KeyFile: /k}}"
+#define PROCESSORS(keys) \
+    MORE("Events: {Webhook: {Endpoint: 'https://h/'}}, Inbound: {ODFI: {Processors: {" keys "}}}")
+
+/* Each setting is in the output, and the file is refused exactly if an operator still has to decide something. */
+static void test_nothing_is_dropped(void **state)
+{
+    static const struct {
+        const char *config, *text;
+        bool is_refused;
+    } rows[] = {
+        {SHARD(GPG), "    gpg:\n      encrypt_to: [\"FILL IN", true},
+        {SHARD(GPG), "-{sequence}.ach.gpg\"", true},
+        {SHARD("Output: {Format: encrypted-bytes}"), "      armor: true\n", true},
+        {SHARD("PreUpload: {GPG: {KeyFile: /k, Signer: {KeyFile: /s}}}"), "sign_with: \"FILL IN", true},
+        {SHARD(GPG ", Output: {Format: base64}"), "output: \"FILL IN", true},
+        {CONFIG("}, {Name: second, UploadAgent: bank, " GPG, SFTP("") OUT, ""), "endpoint: \"bank-second\"",
+         true},
+        {SHARD("Output: {Format: nacha-crlf}"), "output: {line_ends: crlf, encoding: none}", false},
+        {SHARD("Output: {Format: BASE64-CRLF}"), "output: {line_ends: crlf, encoding: base64}", false},
+        {SHARD("Output: {Format: xml}"), "output: \"FILL IN", true},
+        {SHARD("PreUpload: null"), "\"{date:%Y%m%d}-{date:%H%M00}-{routing_number}-{sequence}.ach\"", false},
+        {NAME("{{.ShardName}}_{{date \"01-02-06\"}}.{{.Index}}"), "\"LIVE-ONE_{date:%m-%d-%y}.{sequence}\"",
+         false},
+        {NAME("a {{- lower .ShardName -}} {{.Index}}{{if .GPG}}.p{{else}}.t{{end}}"),
+         "\"alive-one{sequence}.t\"", false},
+        {NAME("{{ env \"BANK\" }}-{{ .Index }}"), "file_name: [\"FILL IN", true},
+        {NAME("{{ date \"Jan\" }}-{{ .Index }}"), "file_name: [\"FILL IN", true},
+        {CONFIG("", ", FTP: {Hostname: h, Username: u, CAFilepath: /c}" OUT, ""), "tls: implicit", false},
+        {CONFIG("", ", FTP: {Hostname: h, Username: u, CAFile: /c}" OUT, ""), "kind: ftps", true},
+        {CONFIG("", SFTP(", SkipDirectoryCreation: true") OUT, ""), "make_staging: false\n    mode: \"0600\"",
+         false},
+        {CONFIG("", SFTP("") OUT ", AllowedIPs: '192.0.2.0/24, 192.0.3.1'", ""),
+         "allowed_addresses:\n  - \"192.0.2.0/24\"\n  - \"192.0.3.1\"\ncompat", false},
+        {CONFIG("", SFTP("") ", Paths: {Outbound: /}", ""), "staging_dir: [\"FILL IN", true},
+        {CONFIG("", SFTP("") ", Paths: {Outbound: /o, Inbound: /i/, Return: /i, Reconciliation: /i/}",
+                ", Inbound: {ODFI: {ShardNames: [LIVE ONE]}}"),
+         "    inbound:\n      - {kind: auto, after: delete, dir: \"/i\"}\n#", false},
+        {PROCESSORS("Reconciliation: {Enabled: true, ProduceEntryEvents: true}"),
+         "InvalidQueueFile, ReconciliationEntry]", false},
+        {PROCESSORS("Incoming: {Enabled: true, ExcludeReturns: true}"),
+         "incoming_also:\n      - CorrectionFile", false},
+        {PROCESSORS("Returns: {PathMatcher: ret}"), "FILL IN: Inbound.ODFI.Processors.Returns.PathMatcher",
+         true},
+        {MORE("Events: {Transform: {Encryption: {AES: {Key: k}}}}"), "FILL IN: Events.Transform", true},
+        {MORE("Inbound: {HTTP: {TLS: {CertFile: /c}}}"), "FILL IN: Inbound.HTTP.TLS", true},
+        {SHARD("PreUpload.GPG.KeyFile: /k"), "FILL IN: Sharding.Shards.PreUpload.GPG.KeyFile", true},
+    };
+    (void)state;
+    for (size_t k = 0; k < sizeof rows / sizeof rows[0]; k++) {
+        struct gateway_import i;
+        struct arena a = ARENA_INIT;
+        struct cluster_settings c;
+        char why[640] = "";
+        assert_int_equal(gateway_import("t", span_str(rows[k].config), &i, why, sizeof why), SG_OK);
+        const char *both = arena_printf(&a, SPAN_FMT SPAN_FMT, SPAN_ARG(span_bytes(&i.cluster)),
+                                        SPAN_ARG(span_bytes(&i.node)));
+        bytes_append(&i.cluster, "", 1);
+        fill(&i.cluster, "FILL IN: the value", "1234567890");
+        fill(&i.cluster, "FILL IN: routing number of live", "231380104");
+        fill(&i.cluster, "FILL IN: routing number of second", "091000019");
+        if ((parse(&i, &a, &c, why) != SG_OK) != rows[k].is_refused || strstr(both, rows[k].text) == NULL) {
+            fail_msg("row %zu: %s\n%s", k, why, both);
+        }
+        arena_release(&a);
+        gateway_import_release(&i);
+    }
+}
+
 static void test_other_files(void **state)
 {
     static const char *const texts[] = {"", "a: [", "ACHGateway: {Sharding: {}}", "shards: {}"};
@@ -203,9 +294,8 @@ static void test_other_files(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_the_cluster),
-        cmocka_unit_test(test_the_nodes),
-        cmocka_unit_test(test_every_key_is_told),
+        cmocka_unit_test(test_the_cluster),       cmocka_unit_test(test_the_nodes),
+        cmocka_unit_test(test_every_key_is_told), cmocka_unit_test(test_nothing_is_dropped),
         cmocka_unit_test(test_other_files),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

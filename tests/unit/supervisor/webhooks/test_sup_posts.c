@@ -24,6 +24,7 @@
 #include "proto/base/hash.h"
 #include "proto/base/mem.h"
 #include "shard/state/rows/event_refs.h"
+#include "supervisor/webhooks/inbound_letter.h"
 #include "supervisor/webhooks/letter.h"
 #include "supervisor/webhooks/posts.h"
 #include "supervisor/net/uv_loop.h"
@@ -52,6 +53,11 @@ static const struct manner {
                       "{\"results\":[{\"id\":\"a\",\"decision\":\"refuse\",\"reason\":\"on a "
                       "list\"},{\"id\":\"b\",\"decision\":\"accept\"},{"
                       "\"id\":\"c\"}]}  "},
+    {"POST /busy ", "HTTP/1.1 429 Busy\r\nRetry-After: 120\r\nContent-Length: 0\r\n\r\n"},
+    {"POST /away ",
+     "HTTP/1.1 503 Away\r\nRetry-After: Fri, 01 Jan 2100 00:00:00 GMT\r\nContent-Length: 0\r\n\r\n"},
+    {"POST /past ",
+     "HTTP/1.1 503 Away\r\nRetry-After: Sat, 01 Jan 2000 00:00:00 GMT\r\nContent-Length: 0\r\n\r\n"},
     {"POST /slow ", "HTTP/1.1 204 No Content\r\n\r\n"},
     {"POST /words ", "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nOK"},
 };
@@ -333,8 +339,7 @@ static void test_what_it_says_of_the_banks_files(void **state)
         enum receipt_kind kind;
         const char *begins, *has;
     } rows[] = {
-        {RECEIPT_RETURNS,
-         "{\"event\":{\"filename\":\"RET.ach\",\"file\":{\"id\":\"\",\"batches\":[{\"batchHeader\":",
+        {RECEIPT_RETURNS, "{\"event\":{\"filename\":\"RET.ach\",\"file\":{\"id\":\"",
          "\"addenda99\":{\"id\":\"\",\"typeCode\":\"99\",\"returnCode\":\"R03\",\"originalTrace\":"
          "\"091000010000001\""},
         {RECEIPT_CORRECTIONS, "{\"event\":{\"filename\":\"RET.ach\"", "\"correctedData\":\"77-0092\""},
@@ -362,6 +367,108 @@ static void test_what_it_says_of_the_banks_files(void **state)
                          rows[i].kind == RECEIPT_INCOMING ? 0 : 1);
         json_decref(o);
         bytes_release(&out);
+    }
+}
+
+/* Return the value at a path such as "file.batches.0", as JSON text. */
+static char *text_at(const json_t *o, const char *path)
+{
+    while (*path != '\0') {
+        size_t n = strcspn(path, ".");
+        o = json_is_array(o) ? json_array_get(o, strtoul(path, NULL, 10)) : json_object_getn(o, path, n);
+        path += n + (path[n] == '.');
+    }
+    return o == NULL ? strdup("absent") : json_dumps(o, JSON_ENCODE_ANY | JSON_COMPACT);
+}
+
+#define PPD "5200NORTHWIND LLC                       1987654321PPDPAYROLL         2611243291021000020000001\n"
+#define ENTRY \
+    "6210910000190023             0000152075EMP0001        MARIA LOPEZ             1021000027700001\n"
+#define ADDENDA(head) \
+    head "091000010000001      02100002                                            021000027700001\n"
+#define IAT                                                                                            \
+    "5220                FF3               CA1987654321IATTRADE     USDCAD2611243291021000020000001\n" \
+    "6220910000190007             0000000500123456789012345678901234567890         1021000027700001\n" \
+    "710BUS000000000000000500                      MAPLE LTD                                7700001\n"
+
+static void test_shapes_of_events(void **state)
+{
+    static const struct {
+        enum receipt_kind kind;
+        const char *content, *path, *value;
+    } rows[] = {
+        {RECEIPT_RECONCILIATION, PPD ENTRY, "reconciliations.0.entryDetails.0.amount", "152075"},
+        {RECEIPT_RECONCILIATION, PPD ENTRY, "returns.0.entryDetails.0.amount", "152075"},
+        {RECEIPT_RECONCILIATION, PPD ENTRY, "file.validateOpts.allowMissingFileHeader", "true"},
+        {RECEIPT_RECONCILIATION, PPD ENTRY, "file.ReturnEntries", "null"},
+        {RECEIPT_RECONCILIATION, PPD ENTRY, "file.id", "\"15f288ad701392149789d82fe5a36b39689786e8\""},
+        {RECEIPT_ENTRY, PPD ENTRY, "entry.id", "\"f801d7c87136bbbb1c1e2def8f17848382c43c8f\""},
+        {RECEIPT_ENTRY, PPD ENTRY, "batchHeader.companyName", "\"NORTHWIND LLC\""},
+        {RECEIPT_RETURNS, PPD ENTRY ADDENDA("799R03"),
+         "file.ReturnEntries.0.entryDetails.0.addenda99.returnCode", "\"R03\""},
+        {RECEIPT_RETURNS, PPD ENTRY ADDENDA("799R72"),
+         "returns.0.entryDetails.0.addenda99Contested.contestedReturnCode", "\"R72\""},
+        {RECEIPT_CORRECTIONS, PPD ENTRY ADDENDA("798C01"),
+         "file.NotificationOfChange.0.entryDetails.0.category", "\"NOC\""},
+        {RECEIPT_INCOMING, IAT, "file.batches", "[]"},
+        {RECEIPT_INCOMING, IAT, "file.IATBatches.0.IATBatchHeader.ISODestinationCurrencyCode", "\"CAD\""},
+        {RECEIPT_INCOMING, IAT, "file.IATBatches.0.IATEntryDetails.0.DFIAccountNumber",
+         "\"123456789012345678901234567890\""},
+        {RECEIPT_INCOMING, IAT, "file.IATBatches.0.IATEntryDetails.0.addenda10.name", "\"MAPLE LTD\""},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct receipt r = {
+            .kind = rows[i].kind, .at_bank = span_str("A"), .content = span_str(rows[i].content)};
+        json_t *o = inbound_letter(&r);
+        char *value = text_at(json_object_get(o, "event"), rows[i].path);
+        if (strcmp(value, rows[i].value) != 0) {
+            fail_msg("%s: %s", rows[i].path, value);
+        }
+        free(value);
+        json_decref(o);
+    }
+}
+
+static bool have_one_id(const struct post *a, const struct post *b)
+{
+    char first[LETTER_HEADERS][LETTER_HEADER_SIZE], second[LETTER_HEADERS][LETTER_HEADER_SIZE];
+    assert_true(letter_sign(a, span_str("{}"), span_str("key"), 5000, first));
+    assert_true(letter_sign(b, span_str("{}"), span_str("key"), 5001, second));
+    assert_non_null(strstr(first[1], "webhook-id: "));
+    return strcmp(first[1], second[1]) == 0;
+}
+
+static void test_only_a_retry_repeats_an_id(void **state)
+{
+    const struct receipt entries[] = {{.next = 10}, {.next = 11}};
+    const struct post p = post_to(NULL), screening = {.questions_count = 1};
+    struct post after_reset = p, first = p, second = p;
+    (void)state;
+    after_reset.taken_count = 2;
+    first.receipt = &entries[0];
+    second.receipt = &entries[1];
+    assert_true(have_one_id(&p, &p));
+    assert_false(have_one_id(&p, &after_reset));
+    assert_false(have_one_id(&first, &second));
+    assert_false(have_one_id(&screening, &screening));
+}
+
+static void test_retry_after(void **state)
+{
+    static const struct {
+        const char *path;
+        uint32_t ms;
+    } rows[] = {{"/busy", 120000}, {"/bad", 0}, {"/away", POST_RETRY_AFTER_MAX_S * 1000}, {"/past", 0}};
+    struct sender *s = *state;
+    begin(s);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        char url[64];
+        const struct hook_way to = way_to(s, url, rows[i].path, "plain.key");
+        struct post p = post_to(&to);
+        send_all(s, &p, 1);
+        assert_non_null(strstr(p.text, "HTTP status"));
+        assert_int_equal(p.retry_after_ms, rows[i].ms);
     }
 }
 
@@ -488,6 +595,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_what_it_says, setup, teardown),
         cmocka_unit_test(test_what_it_says_of_files),
         cmocka_unit_test(test_what_it_says_of_the_banks_files),
+        cmocka_unit_test(test_shapes_of_events),
+        cmocka_unit_test(test_only_a_retry_repeats_an_id),
+        cmocka_unit_test_setup_teardown(test_retry_after, setup, teardown),
         cmocka_unit_test_setup_teardown(test_answers, setup, teardown),
         cmocka_unit_test_setup_teardown(test_one_that_hangs_up, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_turn_that_comes_too_late, setup, teardown),
