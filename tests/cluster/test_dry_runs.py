@@ -81,7 +81,7 @@ def test_a_dry_run_has_the_results_of_a_real_submission():
         same((alone.status, alone.json()["outcome"], alone.json()["dry_run"]), (200, "valid", True), "one payment")
         same(ask(c.nodes[1], "POST", "/v1/transfers?dry_run=True", twice).status, 400, "a value that is not true or false")
         text = c.run("transfers", "submit", "-", "--dry-run", given=lines([twice])).stdout
-        check(text.endswith("1 valid, 0 duplicates, 0 rejected; nothing was submitted (--dry-run)\n"), text)
+        check(text.endswith("1 valid, 0 already submitted, 0 rejected; nothing was submitted (--dry-run)\n"), text)
         same((stored(c), c.ask("events", A)["events"]), ([known["id"]], before), "the shard after dry runs")
         check('shardgate_rejections_total{rule="id"} 0\n' in get(c.leader(A), "/metrics").text, "a dry run was counted")
 

@@ -30,7 +30,7 @@ def test_terminals_and_pipes():
         start(c)
         with open(os.path.join(c.dir, "many.json"), "w", encoding="ascii") as f:
             json.dump(transfers(A, 50, amount=123456, entry_description="PAYROLL"), f)
-        same(on_terminal(c, "transfers", "submit", "many.json"), ["50 accepted, 0 duplicates, 0 rejected"], "a large submission")
+        same(on_terminal(c, "transfers", "submit", "many.json"), ["50 accepted, 0 already submitted, 0 rejected"], "a large submission")
         same(len(c.run("transfers", "submit", "many.json").stdout.splitlines()), 52, "lines of the same in a pipe")
         c.run("windows", "close", "--shard", A)
         c.wait_files(A, "uploaded")

@@ -83,7 +83,7 @@ def test_a_million_payments_need_under_100_mib():
 
         done = capped("transfers", "submit", saved(c.dir, "million.ach", nacha_lines(100, 10000)), cpu_s=120, status=0, c=c)
         check(done.peak_mib < 100, f"NACHA took {done.peak_mib:.0f} MiB")
-        refuses(done, "1000000 accepted, 0 duplicates, 0 rejected")
+        refuses(done, "1000000 accepted, 0 already submitted, 0 rejected")
         same(c.ask("shards", "show", A)["pending"]["entries"], 2 * MILLION, "pending payments")
 
 
@@ -94,7 +94,7 @@ def test_many_files_need_no_more_memory_than_a_few():
         paths = [saved(c.dir, f"{i}.ach", (line.replace("0930A", f"09{i:02}A") for line in nacha_lines(3, 10000))) for i in range(9)]
         done = capped("transfers", "submit", *paths, cpu_s=60, status=0, c=c)
         check(done.peak_mib < 100, f"nine files took {done.peak_mib:.0f} MiB")
-        same(collections.deque(done.out, 1)[0], "270000 accepted, 0 duplicates, 0 rejected\n", "the total")
+        same(collections.deque(done.out, 1)[0], "270000 accepted, 0 already submitted, 0 rejected\n", "the total")
         wrong = saved(c.dir, "wrong.ach", (line.replace("622091000019", "622091000018") for line in nacha_lines(3, 10000)))
         done = capped("transfers", "submit", *[wrong] * 400, cpu_s=60, c=c)
         check(done.peak_mib < 100, f"400 wrong files took {done.peak_mib:.0f} MiB")
@@ -146,7 +146,7 @@ def test_oversized_json_is_refused():
         check(done.peak_mib < 100, f"rejected lines took {done.peak_mib:.0f} MiB")
         same(list(collections.deque(done.out, 2)),
              [f"{d}/empty.jsonl:1: rejected: account is missing (999999 more: lines 2, 3, 4, 5, 6, ...)\n",
-              "0 accepted, 0 duplicates, 1000000 rejected\n"], "the end of the answer")
+              "0 accepted, 0 already submitted, 1000000 rejected\n"], "the end of the answer")
         for count, words in ((20 * MILLION, "larger than 4 MiB"), (MILLION, "more than 12000 JSON values")):
             path = saved(d, "metadata.json", ['{"id":"big","metadata":[', *repeated("{},", count), "{}]}"])
             refuses(capped(*submit, path), words)

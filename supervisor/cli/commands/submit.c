@@ -90,7 +90,7 @@ static enum cli_exit answer(struct cli *c, const char *name, struct submit_repor
     json_decref(document);
     if (c->args.output == OUTPUT_TEXT) {
         status = status == CLI_DONE ? submit_reasons(c, name, report) : status;
-        submit_total(report->counts, is_dry_run);
+        submit_total(report->counts, report->suspected_count, is_dry_run);
     }
     if (status == CLI_DONE && is_dry_run && report->counts[UNAVAILABLE] > 0 && report->counts[REFUSED] == 0) {
         return cli_fail(c, CLI_UNREACHED,

@@ -28,7 +28,8 @@ struct submit_report {
     struct submit_results *results;
     struct bytes places; /* Of its parts in results. */
     size_t counts[VERDICTS];
-    bool has_unpaid; /* A payment was canceled before, or is in a file that was abandoned. */
+    size_t suspected_count; /* Of the accepted or valid payments, those that are held as duplicates. */
+    bool has_unpaid;        /* A payment was canceled before, or is in a file that was abandoned. */
     bool has_reasons;
 };
 
@@ -41,7 +42,7 @@ enum cli_exit submit_show(const struct cli *c, const json_t *document, struct su
 /* Print each reason once, with its place in the input, which is called path. Not done: why was said. */
 enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submit_report *report);
 /* How many of each, in a line; of what is rare only when there is any. */
-void submit_total(const size_t counts[VERDICTS], bool is_dry_run);
+void submit_total(const size_t counts[VERDICTS], size_t suspected_count, bool is_dry_run);
 /* The status, having said what to do about what was not taken. */
 enum cli_exit submit_status(const struct cli *c, const size_t counts[VERDICTS], bool has_unpaid);
 

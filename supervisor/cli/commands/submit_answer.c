@@ -67,6 +67,8 @@ void submit_report_add(struct submit_report *report, const struct submission *s)
         row.result = s->results[i];
         CHECK(row.result.verdict != NOT_SENT);
         report->counts[row.result.verdict]++;
+        report->suspected_count +=
+            row.result.held && row.result.duplicate_of.n > 0 && row.result.verdict != FOLDED;
         report->has_unpaid |= row.result.state != SUBMIT_STATE_NONE;
         report->has_reasons |= row.result.reason.n > 0 || row.result.note.n > 0;
         struct span *texts[] = ROW_TEXTS(&row);
@@ -259,11 +261,15 @@ enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submi
 
 /* --- Totals --------------------------------------------------------------------------- */
 
-void submit_total(const size_t counts[VERDICTS], bool is_dry_run)
+void submit_total(const size_t counts[VERDICTS], size_t suspected_count, bool is_dry_run)
 {
     enum verdict good = is_dry_run ? VALID : ACCEPTED;
-    (void)printf("%zu %s, %zu duplicate%s, %zu rejected", counts[good], verdict_name(good), counts[FOLDED],
-                 counts[FOLDED] == 1 ? "" : "s", counts[REJECTED]);
+    (void)printf("%zu %s", counts[good], verdict_name(good));
+    if (suspected_count > 0) {
+        (void)printf(" (%zu %son hold as %s)", suspected_count, is_dry_run ? "would be put " : "",
+                     suspected_count == 1 ? "a suspected duplicate" : "suspected duplicates");
+    }
+    (void)printf(", %zu already submitted, %zu rejected", counts[FOLDED], counts[REJECTED]);
     for (unsigned v = UNAVAILABLE; v <= UNKNOWN; v++) {
         if (counts[v] > 0) {
             (void)printf(", %zu %s", counts[v], verdict_name((enum verdict)v));

@@ -257,15 +257,17 @@ static enum cli_exit say_files(const struct cli *c, struct ach_file *files, size
     const struct layout_list *list = &layout_submit_ach.lists[0];
     struct bytes out = BYTES_NONE;
     enum cli_exit status = CLI_DONE;
+    size_t suspected_count = 0;
     table_render(list->columns, list->columns_count, rows, true, 0, &out);
     cli_write(span_bytes(&out));
     bytes_release(&out);
     for (size_t i = 0; i < count; i++) {
+        suspected_count += files[i].report.suspected_count;
         say_findings(&files[i]);
         enum cli_exit shown = submit_reasons(c, name_of(files[i].path), &files[i].report);
         status = shown != CLI_DONE ? shown : status;
     }
-    submit_total(counts, false);
+    submit_total(counts, suspected_count, false);
     return status;
 }
 

@@ -210,7 +210,7 @@ static void reasons_stand_once_with_their_places(void **state)
     assert_line(f, "3: rejected: unknown key amuont: did you mean amount?");
     assert_line(f, "6: rejected: the JSON is truncated");
     assert_true(strstr(f->output, ":1: rejected") < strstr(f->output, ":3: rejected"));
-    assert_non_null(strstr(f->output, "1 accepted, 0 duplicates, 8 rejected\n"));
+    assert_non_null(strstr(f->output, "1 accepted, 0 already submitted, 8 rejected\n"));
 
     cli_run_input(f, TRANSFER("a", "231380104", "7") TRANSFER("b", "231380104", "7"));
     assert_int_equal(cli_run(f, (const char *const[]){"transfers", "submit", f->path, NULL}), CLI_FAILED);
@@ -227,7 +227,7 @@ static void reasons_stand_once_with_their_places(void **state)
     assert_line(f, "1: rejected: because?[0m (6 more: lines 2, 3, 4, 5, 6, ...)");
     f->err[REQUEST_SUBMIT] = SG_REFUSED;
     assert_int_equal(cli_run(f, (const char *const[]){"transfers", "submit", f->path, NULL}), CLI_REFUSED);
-    assert_non_null(strstr(f->output, "0 accepted, 0 duplicates, 0 rejected, 7 refused\n"));
+    assert_non_null(strstr(f->output, "0 accepted, 0 already submitted, 0 rejected, 7 refused\n"));
 }
 
 /* --- inbound put -------------------------------------------------------------------------------- */

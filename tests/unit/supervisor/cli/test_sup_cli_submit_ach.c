@@ -101,7 +101,7 @@ static void what_is_incomplete_is_called_so(void **state)
     json_decref(o);
     assert_int_equal(cli_run(f, (const char *const[]){"transfers", "submit", f->path, NULL}), CLI_FAILED);
     assert_says(f->output, ":11: rejected: odd\n");
-    assert_says(f->output, "3 accepted, 0 duplicates, 1 rejected\n");
+    assert_says(f->output, "3 accepted, 0 already submitted, 1 rejected\n");
 }
 
 static void a_wrong_file_is_refused_before_anything_is_sent(void **state)
