@@ -13,7 +13,7 @@ set(achgateway_link PkgConfig::JANSSON)
 set(peers_link nng::nng PkgConfig::LIBUV Threads::Threads)
 set(client_link PkgConfig::LIBUV Threads::Threads)
 set(embed_link PkgConfig::JANSSON Threads::Threads)
-set(input_link PkgConfig::JANSSON)
+set(input_link PkgConfig::JANSSON shardgate_csv)
 set(cli_link PkgConfig::JANSSON)
 set(base_link nng::nng PkgConfig::JANSSON)
 
@@ -60,7 +60,7 @@ endforeach()
 
 shardgate_layer(supervisor
     OBJECTS ${parts}
-    LINK shard storage proto nng::nng PkgConfig::LIBUV PkgConfig::YAML
+    LINK shard storage proto nng::nng PkgConfig::LIBUV PkgConfig::YAML shardgate_csv
          PkgConfig::JANSSON PkgConfig::LIBSSH PkgConfig::CURL PkgConfig::RNP PkgConfig::ZLIB PkgConfig::LIBZIP PkgConfig::MICROHTTPD PkgConfig::GNUTLS Threads::Threads)
 
 # Public headers are included as "shardgate/name.h", by us as by our users.

@@ -307,6 +307,12 @@
 #define INTAKE_SIZE_MAX_BYTES (32u << 20) /* Of a file there: about nine times that in memory. */
 #define INTAKE_STUCK_MS 60000             /* The next look while a file can't be moved away. */
 #define INTAKE_SAME_NAME_MAX 1000000      /* Files of one name in done_dir or failed_dir. */
+#define CSV_SIZE_MAX_BYTES (32u << 20)    /* Of a CSV file, which is read into memory. */
+#define CSV_PAYMENTS_MAX 100000           /* In one CSV file. */
+#define CSV_COLUMNS_MAX 256               /* Columns of a CSV file that can have a value. */
+#define CSV_TITLE_ROWS_MAX 100            /* Rows in which its header is looked for, */
+#define CSV_HEAD_MAX_BYTES (256u << 10)   /* and bytes. */
+#define CSV_OPTION_SIZE_MAX 2048          /* Of a node file's column mapping, and of its default values. */
 #define SUBMIT_SHARDS_INFLIGHT_MAX 8      /* Shards that the tool submits to at once. */
 #define CLI_QUESTIONS_INFLIGHT_MAX 64     /* Shards that the tool asks at once. */
 #define CLI_HASHES_INFLIGHT_MAX 8         /* Of these with `hash`: each has connections of its own. */

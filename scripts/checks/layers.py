@@ -104,6 +104,7 @@ THIRD_PARTY = [
     ("zlib.h", ["supervisor/banks/common/unpack.c"], 1),
     ("zip.h", ["supervisor/banks/common/unpack.c"], 1),
     ("yaml.h", ["supervisor/*.c"], 1),
+    ("csv.h", ["supervisor/input/csv_rows.c"], 1),
     ("jansson.h", ["supervisor/*.[ch]", "tests/unit/supervisor/*.c", "tests/bench/*.[ch]"], None),
     ("sodium.h", ["proto/base/hash.c", "proto/base/keyring.c"], 2),
     ("protobuf-c/*", ["proto/*.[ch]", "tests/unit/proto/*.c"], None),

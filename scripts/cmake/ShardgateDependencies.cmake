@@ -22,6 +22,15 @@ if(SHARDGATE_TESTS)
     pkg_check_modules(CMOCKA REQUIRED IMPORTED_TARGET cmocka)
 endif()
 
+# libcsv has no pkg-config file.
+find_library(CSV_LIBRARY csv REQUIRED)
+find_path(CSV_INCLUDE_DIR csv.h REQUIRED)
+set(CSV_LDFLAGS -lcsv)
+add_library(shardgate_csv UNKNOWN IMPORTED GLOBAL)
+set_target_properties(shardgate_csv PROPERTIES
+    IMPORTED_LOCATION ${CSV_LIBRARY}
+    INTERFACE_INCLUDE_DIRECTORIES ${CSV_INCLUDE_DIR})
+
 find_program(PROTOC_C protoc-c REQUIRED)
 
 # --- libraft ----------------------------------------------------------------

@@ -42,7 +42,7 @@ if(TARGET shardgate_node)
     # Shared libraries, which know what they need themselves: to ask for it (Requires.private) would want archives of all of
     # libcurl's choices.
     set(node_libraries "")
-    foreach(library PROTOBUF_C SODIUM LIBUV GNUTLS LMDB JANSSON YAML LIBSSH CURL RNP ZLIB LIBZIP MICROHTTPD)
+    foreach(library PROTOBUF_C SODIUM LIBUV GNUTLS LMDB JANSSON CSV YAML LIBSSH CURL RNP ZLIB LIBZIP MICROHTTPD)
         list(APPEND node_libraries ${${library}_LDFLAGS})
     endforeach()
     list(JOIN node_libraries " " node_libraries)

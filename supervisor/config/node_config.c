@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/transfer_field.h"
 #include "supervisor/base/address.h"
 #include "supervisor/catalog/catalog.h"
 #include "supervisor/achgateway/settings/gateway_yaml.h"
@@ -364,6 +365,65 @@ static bool read_lenient(const struct key_input *in)
         c->lenient |= one;
     }
     return true;
+}
+
+/* Append text as part of a quoted CSV cell. */
+static void append_quoted(struct bytes *out, struct span text)
+{
+    for (size_t i = 0; i < text.n; i++) {
+        bytes_append(out, text.p[i] == '"' ? "\"" : "", text.p[i] == '"');
+        bytes_append(out, text.p + i, 1);
+    }
+}
+
+/* Write a map of payment fields as the list that the command line takes: "FIELD=TEXT","FIELD=TEXT". */
+static bool read_csv_fields(const struct key_input *in, const char *key, char out[CSV_OPTION_SIZE_MAX + 1])
+{
+    const struct yaml_node *map = yaml_get(in->map, key);
+    struct bytes list = BYTES_NONE;
+    bool is_valid = map == NULL || map->kind == YAML_MAP ||
+                    yaml_fail(in->r, map->line, "intake: csv: %s: expected a map of payment fields", key);
+
+    for (size_t i = 0; is_valid && map != NULL && i < map->count; i++) {
+        const struct yaml_pair *pair = &map->pairs[i];
+        if (transfer_field_find(pair->key) == NULL || pair->value->kind != YAML_SCALAR) {
+            is_valid = yaml_fail(in->r, pair->line,
+                                 "intake: csv: %s: " SPAN_FMT ": expected a payment field with one value",
+                                 key, SPAN_ARG(pair->key));
+        } else {
+            bytes_printf(&list, "%s\"" SPAN_FMT "=", i == 0 ? "" : ",", SPAN_ARG(pair->key));
+            append_quoted(&list, pair->value->text);
+            bytes_printf(&list, "\"");
+            is_valid = list.n <= CSV_OPTION_SIZE_MAX ||
+                       yaml_fail(in->r, pair->line, "intake: csv: %s: must have at most %d characters in all",
+                                 key, CSV_OPTION_SIZE_MAX);
+        }
+    }
+    (void)span_cstr(span_bytes(&list), out, CSV_OPTION_SIZE_MAX + 1);
+    bytes_release(&list);
+    return is_valid;
+}
+
+static bool read_csv_columns(const struct key_input *in)
+{
+    return read_csv_fields(in, "columns", ((struct intake_csv_config *)in->object)->columns);
+}
+
+static bool read_csv_defaults(const struct key_input *in)
+{
+    return read_csv_fields(in, "defaults", ((struct intake_csv_config *)in->object)->defaults);
+}
+
+static bool check_csv_unit(const struct key_input *in)
+{
+    int choice = 0;
+    return yaml_choice(in->r, in->map, "unit", (const char *const[]){"dollars", "cents", NULL}, &choice);
+}
+
+static bool check_csv_date_order(const struct key_input *in)
+{
+    int choice = 0;
+    return yaml_choice(in->r, in->map, "date_order", (const char *const[]){"mdy", "dmy", NULL}, &choice);
 }
 
 static bool read_service(const struct key_input *in)

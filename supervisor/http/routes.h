@@ -8,6 +8,7 @@
 /* Of content that says itself what it is. */
 #define HTTP_ANY_TYPE "*/*"
 #define HTTP_YAML "application/yaml"
+#define HTTP_CSV "text/csv"
 #define HTTP_BYTES "application/octet-stream"
 
 struct http_route {
@@ -19,10 +20,11 @@ struct http_route {
     const char *summary;
     const char *answer; /* The name of its answer's schema. */
     void (*run)(struct http_visit *v);
-    size_t body_max_bytes; /* 0: it has none. */
-    const char *takes;     /* The type of its content; NULL: JSON. */
-    const char *type;      /* Of an answer that is no document. */
-    bool is_open;          /* Also for those who do not say who they are. */
+    size_t body_max_bytes;  /* 0: it has none. */
+    const char *takes;      /* The type of its content; NULL: JSON. */
+    const char *also_takes; /* A second type of content, or NULL. */
+    const char *type;       /* Of an answer that is no document. */
+    bool is_open;           /* Also for those who do not say who they are. */
     bool is_page; /* For a person's browser: a session counts, and what goes wrong is said as a page. */
     void (*show)(struct http_visit *v); /* Of a page that http_run_page() runs. */
 };

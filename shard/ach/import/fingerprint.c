@@ -111,8 +111,10 @@ void fingerprint_of_seal(const struct command_seal *seal, char out[FINGERPRINT_F
 struct span fingerprint_in(const struct transfer *t, const char *key)
 {
     char member[32];
+    struct span file;
+    uint64_t place;
 
-    if (t->metadata.n == 0 || !ach_intake_is_payment(t->id)) {
+    if (t->metadata.n == 0 || !ach_intake_split(t->id, &file, &place)) {
         return SPAN_NONE;
     }
     size_t n = (size_t)snprintf(member, sizeof member, ",\"%s\":\"", key);

@@ -30,7 +30,7 @@ void fingerprint_of_records(const uint8_t *header, const uint8_t *control, char 
 /* Write the same text for a sealed file. */
 void fingerprint_of_seal(const struct command_seal *seal, char out[FINGERPRINT_FILE_SIZE]);
 
-/* Return the text under one of these keys in t's metadata. It is empty if t has none, or is not from a NACHA file. */
+/* Return the text under one of these keys in t's metadata. It is empty if t has none, or is not from a NACHA or CSV file. */
 struct span fingerprint_in(const struct transfer *t, const char *key);
 
 #endif

@@ -48,7 +48,14 @@ bool ach_intake_is_file(struct span id);
 bool ach_intake_is_payment(struct span id);
 /* And of its first one, with which a file stands and falls. */
 bool ach_intake_is_first(struct span id);
-/* Split the id of such a payment into the id of its file and its place there. Return false for any other id. */
+/* The id of a CSV file without an id column is this prefix and so many hexadecimal digits. Its payments are numbered as those of
+ * a NACHA file are, and are checked for duplicates. In all else they are ordinary payments: the three functions above do not
+ * count them. */
+#define ACH_INTAKE_CSV_PREFIX "csv-"
+#define ACH_INTAKE_CSV_DIGITS 20
+/* Return true if id has the form of such a file's id. */
+bool ach_intake_is_csv(struct span id);
+/* Split the id of a payment of a NACHA or CSV file into the id of its file and its place there. Return false for any other id. */
 bool ach_intake_split(struct span id, struct span *file, uint64_t *place);
 /* Of a payment whose file has a name of its sender's: that name, and the entry's place; false: it is of no such file. */
 bool ach_intake_is_named(struct span id, struct span *name, uint64_t *place);

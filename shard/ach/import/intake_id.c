@@ -83,9 +83,19 @@ bool ach_intake_is_payment(struct span id)
     return split(id, &file, &place) && ach_intake_is_file(file);
 }
 
+bool ach_intake_is_csv(struct span id)
+{
+    const size_t start = sizeof ACH_INTAKE_CSV_PREFIX - 1;
+    bool is_csv = id.n == start + ACH_INTAKE_CSV_DIGITS && memcmp(id.p, ACH_INTAKE_CSV_PREFIX, start) == 0;
+    for (size_t i = start; is_csv && i < id.n; i++) {
+        is_csv = (id.p[i] >= '0' && id.p[i] <= '9') || (id.p[i] >= 'a' && id.p[i] <= 'f');
+    }
+    return is_csv;
+}
+
 bool ach_intake_split(struct span id, struct span *file, uint64_t *place)
 {
-    return split(id, file, place) && ach_intake_is_file(*file);
+    return split(id, file, place) && (ach_intake_is_file(*file) || ach_intake_is_csv(*file));
 }
 
 bool ach_intake_is_first(struct span id)

@@ -347,8 +347,8 @@ static enum sg_err store_accepted(struct apply *a, struct state_submission *s, c
 }
 
 /* A file is refused by its first payment. Once that is accepted, a later batch can only be held. */
-static enum sg_err check_duplicate(struct apply *a, struct state_submission *s, const struct transfer *t,
-                                   const char **refused, struct span *held)
+static enum sg_err check_duplicate(struct apply *a, struct state_submission *s, const char **refused,
+                                   struct span *held)
 {
     enum sg_err err =
         duplicates_check(a, &s->settings, &s->duplicates, &s->block, s->place, &s->duplicate_of);
@@ -359,7 +359,7 @@ static enum sg_err check_duplicate(struct apply *a, struct state_submission *s, 
     const char *why =
         arena_printf(a->arena, "its batch has the same entries and effective date as one of file " SPAN_FMT,
                      SPAN_ARG(s->duplicate_of));
-    if (s->settings.shard.duplicate_files == DUPLICATES_REFUSE && ach_intake_is_first(t->id)) {
+    if (s->settings.shard.duplicate_files == DUPLICATES_REFUSE && s->duplicates.place == 1) {
         *refused =
             arena_printf(a->arena, "duplicate file: %s. To pay it again, change its effective date", why);
     }
@@ -404,7 +404,7 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     const struct stream_settings *stream = stream_of(&s->settings, s->original_stream, t);
     const char *refused = NULL;
     s->stream = stream != NULL ? stream->name : SPAN_NONE;
-    enum sg_err err = check_duplicate(a, s, t, &refused, &held);
+    enum sg_err err = check_duplicate(a, s, &refused, &held);
     result->duplicate_of = s->duplicate_of;
     err = err == SG_OK ? find_unit(a, s, t) : err;
     err = err == SG_OK ? receivers_judge(a, &s->receivers, t, s->place, &refused, &held) : err;

@@ -171,7 +171,8 @@ enum cli_exit cancel_ach_file(struct cli *c, bool *is_nowhere)
 {
     struct cancelling x = {.cli = c, .file = c->args.words[0]};
     size_t count = 0;
-    bool is_ahead = c->args.option[OPTION_FORCE] != NULL && c->args.option[OPTION_SHARD] != NULL;
+    bool is_ahead = c->args.option[OPTION_FORCE] != NULL && c->args.option[OPTION_SHARD] != NULL &&
+                    ach_intake_is_file(span_str(x.file));
     enum cli_exit status = count_of(c, x.file, &x.shard, &count, is_nowhere);
     if (*is_nowhere && is_ahead) {
         *is_nowhere = false;

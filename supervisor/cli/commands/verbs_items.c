@@ -9,7 +9,7 @@
 
 enum cli_exit run_cancel(struct cli *c)
 {
-    if (ach_intake_is_file(span_str(c->args.words[0]))) {
+    if (ach_intake_is_file(span_str(c->args.words[0])) || ach_intake_is_csv(span_str(c->args.words[0]))) {
         bool is_nowhere = false; /* Else a single payment is called as files are. */
         enum cli_exit status = cancel_ach_file(c, &is_nowhere);
         if (!is_nowhere) {
