@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/base/charset.h"
 #include "proto/base/mem.h"
 #include "shard/ach/format/form.h"
 #include "shard/ach/format/text.h"
@@ -190,7 +191,7 @@ void bank_list_drop(struct bank_request *r)
 struct span bank_armored(struct span data)
 {
     static const char *const lines[] = {"-----BEGIN PGP MESSAGE", "-----BEGIN PGP SIGNED MESSAGE"};
-    size_t at = ach_mark_size(data);
+    size_t at = charset_mark_size(data);
     while (at < data.n && data.p[at] <= ' ') {
         at++;
     }
