@@ -95,7 +95,7 @@ Result:
     dry_run?: bool Present if this is the answer to a dry run of a single payment.
     state?: (cancelled|abandoned|held) Present if the payment is accepted but will not go out as things stand.
     note?: text A warning about an accepted payment.
-    duplicate_of?: text The id or name of the NACHA file that this payment's batch repeats.
+    duplicate_of?: text The id or name of the NACHA or CSV file that this payment's batch repeats.
     stream?: text The stream that takes it, if the shard has streams.
     next_window?: NextWindow The window that will take it.
     effective_date?: date The effective entry date that it will get.
@@ -107,6 +107,13 @@ counts:
     refused: int The number of payments that the caller may not submit.
     unavailable: int The number of payments that were not submitted.
     unknown: int The number of payments whose outcome is unknown.
+CsvFile:
+  doc: What a submitted CSV file contains. Its sums leave out rows that could not be read.
+  with: [sums]
+  keys:
+    id: text? The file's id, which begins the ids of its payments, or null if the file has an id column.
+    entries: int The number of its payments.
+    notes: text[] The rows that were skipped, the columns that were ignored, and warnings.
 Results:
   doc: The results of a list of payments.
   with: [document, counts]
@@ -114,8 +121,9 @@ Results:
     results: Result[] One result for each payment, in the order of the request.
     valid?: int The number of payments that a dry run would accept.
     dry_run?: bool Present for a dry run.
+    file?: CsvFile
 Submitted:
-  doc: One result for a single JSON object, and a list of results for an array or JSON lines.
+  doc: One result for a single JSON object, and a list of results for an array, JSON lines or CSV.
   any: [Result, Results]
 Finding:
   doc: An error in a NACHA file.

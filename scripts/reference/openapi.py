@@ -138,7 +138,8 @@ def request_body(route: Json, example: Json) -> Json:
     if route["answer"] == "Submitted":
         one = [ref("Transfer"), ref("FollowUpTransfer")]
         schema = {"anyOf": one + [{"type": "array", "items": {"anyOf": one}}]}
-        return {"required": True, "content": {JSON: media(schema, example, "request"), "application/jsonl": {"schema": TEXT}}}
+        texts = {"application/jsonl": {"schema": TEXT}, "text/csv": {"schema": TEXT}}
+        return {"required": True, "content": {JSON: media(schema, example, "request")} | texts}
     if route["takes"] != JSON:
         schema = next(schema for _, kind, schema in OTHER_ANSWERS.values() if kind == route["takes"])
         return {"required": True, "content": {route["takes"]: media(schema, example, "request")}}

@@ -120,6 +120,9 @@ static bool is_of_type(const struct http_visit *v)
     const char *const known[] = {http_route_type(v->route), "application/jsonl", "application/x-ndjson"};
     size_t count = v->route->takes == NULL ? 3 : 1;
     size_t n = strcspn(type, "; ");
+    if (v->route->also_takes != NULL && http_has_type(v, v->route->also_takes)) {
+        return true;
+    }
     for (size_t i = 0; i < count; i++) {
         if (n == strlen(known[i]) && strncasecmp(type, known[i], n) == 0) {
             return true;
@@ -174,8 +177,9 @@ static size_t on_head(void *impl, struct http_exchange *x)
         http_fail(v, SG_REFUSED,
                   "cross-site requests are not allowed. Open the page at the node's own address");
     } else if (!is_of_type(v)) {
-        (void)snprintf(why, sizeof why, "the request needs the header 'Content-Type: %s'",
-                       http_route_type(v->route));
+        (void)snprintf(why, sizeof why, "the request needs the header 'Content-Type: %s'%s%s",
+                       http_route_type(v->route), v->route->also_takes == NULL ? "" : ", or a file saved as ",
+                       v->route->also_takes == NULL ? "" : v->route->also_takes);
         http_give_problem(v, &type, why);
     } else if (is_packed(v)) {
         http_give_problem(v, &type,

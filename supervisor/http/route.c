@@ -1,12 +1,20 @@
 /* One route's content type and arguments. */
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "supervisor/http/routes.h"
 
 const char *http_route_type(const struct http_route *r)
 {
     return r->takes != NULL ? r->takes : "application/json";
+}
+
+bool http_has_type(const struct http_visit *v, const char *type)
+{
+    const char *given = http_header(v->x, "Content-Type");
+    return given != NULL && strcspn(given, "; ") == strlen(type) &&
+           strncasecmp(given, type, strlen(type)) == 0;
 }
 
 static const char *param_name(const struct verb_arg *arg)

@@ -47,6 +47,8 @@ struct http_route {
 
 /* Return the type of the content that it takes. */
 const char *http_route_type(const struct http_route *r);
+/* Return true if the request's content has this type. */
+bool http_has_type(const struct http_visit *v, const char *type);
 /* Return the argument that {name} in its path stands for, or NULL. */
 const struct verb_arg *http_route_param(const struct http_route *r, struct span name);
 /* Return true if callers give this argument in the query or in the JSON body. */

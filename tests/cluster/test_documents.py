@@ -79,6 +79,11 @@ def pay(r, c):
         r.types(words)
 
 
+def submit_a_csv_file(r, c):
+    r.write("wages.csv", block("csv", "Net Pay").replace("2026-12-01", time.strftime("%Y-%m-%d")))
+    r.types("transfers submit wages")
+
+
 def submit_nacha_files(r, c):
     r.write("payroll.jsonl", "".join(json.dumps(t) + "\n" for t in transfers(A, 3)))
     c.run("ach", "build", "payroll.jsonl", "--config", "cluster.yaml", "--shard", A, "--files-today", 35, "--out", "payroll")
@@ -162,7 +167,7 @@ def pay_over_http(r, c):
 
 def test_commands():
     r = Reader()
-    for options, parts in (({}, (configure, pay, submit_nacha_files, get_returns, repair)),
+    for options, parts in (({}, (configure, pay, submit_a_csv_file, submit_nacha_files, get_returns, repair)),
                            ({"name": "prod", "tls": True, "http": True, "settings": {"secrets_dir": "secrets"}}, (let_in, pay_over_http))):
         with Cluster(**options) as c:
             c.start()

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "supervisor/cli/each.h"
 #include "supervisor/cli/output/progress.h"
@@ -73,32 +72,6 @@ static void send_part(struct sending *s, struct submit_report *report)
     }
 }
 
-static enum cli_exit answer(struct cli *c, const char *name, struct submit_report *report, bool is_dry_run)
-{
-    json_t *document = submission_document(NULL, report->counts);
-    if (is_dry_run) {
-        submission_mark_dry_run(document, report->counts);
-    }
-    size_t total = 0;
-    for (size_t v = 0; v < VERDICTS; v++) {
-        total += report->counts[v];
-    }
-    /* On a terminal the reasons and the totals below must not drown in rows. */
-    bool is_brief = c->args.output == OUTPUT_TEXT && !c->args.is_wide && total > SUBMIT_ROWS_SHOWN_MAX &&
-                    isatty(STDOUT_FILENO);
-    enum cli_exit status = is_brief ? CLI_DONE : submit_show(c, document, &report, 1);
-    json_decref(document);
-    if (c->args.output == OUTPUT_TEXT) {
-        status = status == CLI_DONE ? submit_reasons(c, name, report) : status;
-        submit_total(report->counts, report->suspected_count, is_dry_run);
-    }
-    if (status == CLI_DONE && is_dry_run && report->counts[UNAVAILABLE] > 0 && report->counts[REFUSED] == 0) {
-        return cli_fail(c, CLI_UNREACHED,
-                        "some payments could not be checked. None were submitted. Run the command again");
-    }
-    return status == CLI_DONE ? submit_status(c, report->counts, report->has_unpaid) : status;
-}
-
 static enum cli_exit submit(struct cli *c, struct input *input, struct aba shard)
 {
     struct sending s = {.cli = c, .input = input, .shard = shard, .arena = ARENA_INIT};
@@ -127,8 +100,8 @@ static enum cli_exit submit(struct cli *c, struct input *input, struct aba shard
     transfer_list_release(&s.part.list);
     arena_release(&s.arena);
     json_decref(s.stopped);
-    enum cli_exit status =
-        err == SG_OK ? answer(c, input->name, &report, s.part.is_dry_run) : cli_fail_err(c, err, reply.text);
+    enum cli_exit status = err == SG_OK ? submit_answer(c, input->name, &report, s.part.is_dry_run)
+                                        : cli_fail_err(c, err, reply.text);
     submit_report_release(&report);
     submit_results_free(report.results);
     return status;
@@ -146,8 +119,14 @@ enum cli_exit run_submit(struct cli *c)
     if (shard_text != NULL && !cli_aba(c, shard_text, &shard)) {
         return CLI_USAGE;
     }
+    const struct csv_options csv = submit_csv_options(c, shard);
     status = input_open_copy(c, paths[0], &input);
-    if (status == CLI_DONE && submit_is_ach(paths[0], input.all)) {
+    bool is_ach = status == CLI_DONE && submit_is_ach(paths[0], input.all);
+    bool is_csv = status == CLI_DONE && !is_ach && csv_file_is_csv(paths[0], input.all, &csv);
+    if (status == CLI_DONE && !is_csv && csv_has_options(&csv)) {
+        status = cli_fail(c, CLI_USAGE, SUBMIT_NOT_CSV, input.name);
+    }
+    if (status == CLI_DONE && is_ach) {
         return submit_ach(c, paths, c->args.words_count == 0 ? 1 : c->args.words_count, &input);
     }
     if (status == CLI_DONE && (c->args.words_count > 1 || c->args.option[OPTION_LENIENT] != NULL)) {
@@ -156,7 +135,7 @@ enum cli_exit run_submit(struct cli *c)
                           paths[0]);
     }
     if (status == CLI_DONE) {
-        status = submit(c, &input, shard);
+        status = is_csv ? submit_csv(c, &input, &csv) : submit(c, &input, shard);
     }
     input_close(&input);
     return status;

@@ -4,6 +4,7 @@
 
 #include "supervisor/cli/cli.h"
 #include "supervisor/cli/nacha/scratch.h"
+#include "supervisor/input/csv_file.h"
 #include "supervisor/input/submission.h"
 
 /* Send a batch in its order, as many in a request as fit, and decide on each. From any thread, after
@@ -14,6 +15,15 @@ void submit_send(struct cli *c, struct submission *s, struct submit_batch *b);
  * them, and opens the others. */
 enum cli_exit submit_ach(struct cli *c, const char *const *paths, size_t count, struct input *first);
 bool submit_is_ach(const char *path, struct span text);
+
+/* Return the CSV options of the command line (submit_csv.c). shard may be 0. */
+struct csv_options submit_csv_options(const struct cli *c, struct aba shard);
+/* Submit a CSV file, whole or not at all. */
+enum cli_exit submit_csv(struct cli *c, const struct input *input, const struct csv_options *o);
+/* For an input, by its name, that would ignore these options. */
+#define SUBMIT_NOT_CSV                                                                                      \
+    "%s is not a CSV file. --columns, --defaults, --unit, --date-order and --cut-names work only with CSV " \
+    "files"
 
 /* --- What is told (submit_answer.c) ----------------------------------------------------- */
 
@@ -26,7 +36,8 @@ void submit_results_free(struct submit_results *results);
  * cannot leave a file half submitted. Set results, leave the rest zero, and release it. */
 struct submit_report {
     struct submit_results *results;
-    struct bytes places; /* Of its parts in results. */
+    const struct csv_file *csv; /* NULL unless the input is CSV. */
+    struct bytes places;        /* Of its parts in results. */
     size_t counts[VERDICTS];
     size_t suspected_count; /* Of the accepted or valid payments, those that are held as duplicates. */
     bool has_unpaid;        /* A payment was canceled before, or is in a file that was abandoned. */
@@ -45,5 +56,7 @@ enum cli_exit submit_reasons(const struct cli *c, const char *path, struct submi
 void submit_total(const size_t counts[VERDICTS], size_t suspected_count, bool is_dry_run);
 /* The status, having said what to do about what was not taken. */
 enum cli_exit submit_status(const struct cli *c, const size_t counts[VERDICTS], bool has_unpaid);
+/* Print the results, reasons and totals of one JSON or CSV input, which is called name, and return the status. */
+enum cli_exit submit_answer(struct cli *c, const char *name, struct submit_report *report, bool is_dry_run);
 
 #endif

@@ -4,11 +4,13 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "proto/base/mem.h"
 #include "proto/rows.h"
 #include "supervisor/cli/nacha/scratch.h"
 #include "supervisor/cli/verbs.h"
+#include "supervisor/input/csv_submission.h"
 
 #define LINES_SHOWN 5 /* Of those that have a reason in common. */
 
@@ -299,4 +301,56 @@ enum cli_exit submit_status(const struct cli *c, const size_t counts[VERDICTS], 
                         counts[UNAVAILABLE], counts[UNAVAILABLE] == 1 ? "payment was" : "payments were");
     }
     return counts[REJECTED] > 0 || has_unpaid ? CLI_FAILED : CLI_DONE;
+}
+
+/* --- The whole answer ----------------------------------------------------------------- */
+
+static void print_csv_file(const char *name, const struct csv_file *f, const json_t *notes)
+{
+    struct bytes out = BYTES_NONE;
+    char credit[DOLLARS_TEXT_SIZE];
+    char debit[DOLLARS_TEXT_SIZE];
+
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        table_clean(span_str(name), &out);
+        bytes_printf(&out, ": note: %s\n", json_string_value(json_array_get(notes, i)));
+    }
+    table_clean(span_str(name), &out);
+    bytes_printf(&out, ": %zu payment%s, %s in credits, %s in debits%s%s\n", f->count,
+                 f->count == 1 ? "" : "s", dollars_text(f->credit, credit), dollars_text(f->debit, debit),
+                 f->id[0] == '\0' ? "" : ", file ID ", f->id);
+    cli_write(span_bytes(&out));
+    bytes_release(&out);
+}
+
+enum cli_exit submit_answer(struct cli *c, const char *name, struct submit_report *report, bool is_dry_run)
+{
+    json_t *document = submission_document(NULL, report->counts);
+    if (is_dry_run) {
+        submission_mark_dry_run(document, report->counts);
+    }
+    if (report->csv != NULL) {
+        csv_submission_describe(report->csv, report->counts, document);
+    }
+    size_t total = 0;
+    for (size_t v = 0; v < VERDICTS; v++) {
+        total += report->counts[v];
+    }
+    /* On a terminal the reasons and the totals below must not drown in rows. */
+    bool is_brief = c->args.output == OUTPUT_TEXT && !c->args.is_wide && total > SUBMIT_ROWS_SHOWN_MAX &&
+                    isatty(STDOUT_FILENO);
+    enum cli_exit status = is_brief ? CLI_DONE : submit_show(c, document, &report, 1);
+    if (c->args.output == OUTPUT_TEXT) {
+        status = status == CLI_DONE ? submit_reasons(c, name, report) : status;
+        if (report->csv != NULL) {
+            print_csv_file(name, report->csv, json_object_get(json_object_get(document, "file"), "notes"));
+        }
+        submit_total(report->counts, report->suspected_count, is_dry_run);
+    }
+    json_decref(document);
+    if (status == CLI_DONE && is_dry_run && report->counts[UNAVAILABLE] > 0 && report->counts[REFUSED] == 0) {
+        return cli_fail(c, CLI_UNREACHED,
+                        "some payments could not be checked. None were submitted. Run the command again");
+    }
+    return status == CLI_DONE ? submit_status(c, report->counts, report->has_unpaid) : status;
 }

@@ -10,9 +10,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "shard/ach/format/form.h"
 #include "shard/trial.h"
 #include "storage/lmdb/lmdb_kv.h"
 #include "supervisor/base/zoneinfo.h"
+#include "supervisor/cli/commands/submit.h"
 #include "supervisor/cli/interrupt.h"
 #include "supervisor/cli/nacha/paper.h"
 #include "supervisor/cli/output/progress.h"
@@ -139,28 +141,83 @@ static enum cli_exit submit_one(struct building *b, const struct transfer_item *
     return CLI_DONE;
 }
 
-static enum cli_exit submit_all(struct building *b, const char *path, struct aba shard)
+static enum cli_exit submit_json(struct building *b, struct input *in, struct aba shard)
 {
     struct arena a = ARENA_INIT;
-    struct input in;
     struct json_split split;
     struct transfer_item item;
     size_t done = 0;
     char why[WHY_SIZE];
-    enum cli_exit status = input_open(b->cli, path, &in);
-    if (status == CLI_DONE && transfer_json_begin(in.all, &split, why, sizeof why) != SG_OK) {
-        status = cli_fail(b->cli, CLI_FAILED, "%s: %s", in.name, why);
+    enum cli_exit status = CLI_DONE;
+    if (transfer_json_begin(in->all, &split, why, sizeof why) != SG_OK) {
+        return cli_fail(b->cli, CLI_FAILED, "%s: %s", in->name, why);
     }
-    progress_begin(PROGRESS_BYTES, in.all.n);
+    progress_begin(PROGRESS_BYTES, in->all.n);
     while (status == CLI_DONE && transfer_json_next(&split, shard, &a, &item)) {
         status = submit_one(b, &item, shard);
         arena_reset(&a);
-        input_passed(&in, split.at);
+        input_passed(in, split.at);
         progress_add(split.at - done);
         done = split.at;
     }
     progress_end();
     arena_release(&a);
+    return status;
+}
+
+static void print_csv_notes(const struct cli *c, const char *name, const struct csv_file *f,
+                            const struct transfer_list *list, struct arena *a)
+{
+    if (f->skipped != NULL) {
+        cli_note(c, "%s: " CSV_SKIPPED "%s", name, f->skipped);
+    }
+    if (f->layout.ignored != NULL) {
+        cli_note(c, "%s: " CSV_IGNORED "%s", name, f->layout.ignored);
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        struct span text = csv_file_note(f, i, SPAN_NONE, a);
+        if (text.n > 0) {
+            cli_note(c, "%s:%zu: " SPAN_FMT, name, list->items[i].line, SPAN_ARG(text));
+        }
+    }
+}
+
+static enum cli_exit submit_rows(struct building *b, const struct input *in, const struct csv_options *o)
+{
+    struct arena a = ARENA_INIT;
+    struct csv_file f;
+    struct transfer_list list;
+    char why[CSV_WHY_SIZE];
+    enum cli_exit status = CLI_DONE;
+    if (csv_file_read(in->all, o, &a, &f, &list, why) == SG_OK) {
+        print_csv_notes(b->cli, in->name, &f, &list, &a);
+    } else {
+        status = cli_fail(b->cli, CLI_FAILED, "%s: %s", in->name, why);
+    }
+    progress_begin(PROGRESS_PAYMENTS, list.count);
+    for (size_t i = 0; status == CLI_DONE && i < list.count; i++) {
+        struct transfer_item *item = &list.items[i];
+        csv_file_explain(&f, item->line, item->field, &item->reason, &item->more_errors, &a);
+        status = submit_one(b, item, o->routing_number);
+        progress_add(1);
+    }
+    progress_end();
+    transfer_list_release(&list);
+    csv_file_release(&f);
+    arena_release(&a);
+    return status;
+}
+
+static enum cli_exit submit_all(struct building *b, const char *path, struct aba shard)
+{
+    const struct csv_options csv = submit_csv_options(b->cli, shard);
+    struct input in;
+    enum cli_exit status = input_open(b->cli, path, &in);
+    if (status == CLI_DONE) {
+        status = !ach_form_is_nacha(in.all) && csv_file_is_csv(path, in.all, &csv) ? submit_rows(b, &in, &csv)
+                 : csv_has_options(&csv) ? cli_fail(b->cli, CLI_USAGE, SUBMIT_NOT_CSV, in.name)
+                                         : submit_json(b, &in, shard);
+    }
     input_close(&in);
     return status;
 }
@@ -349,6 +406,22 @@ static enum cli_exit note_refused(struct building *b)
     return status;
 }
 
+/* For outputs that have no list of rejected payments. */
+static enum cli_exit print_refused(struct building *b)
+{
+    enum cli_exit status = scratch_rewind(b->cli, b->notes);
+    struct noted n;
+    for (size_t shown = 0; status == CLI_DONE && b->counts[FATE_REFUSED] > 0 &&
+                           shown < SUBMIT_ROWS_SHOWN_MAX && read_note(b, &n, &status);) {
+        if (n.fate == FATE_REFUSED) {
+            cli_note(b->cli, "%s:%" PRIu64 ": rejected: %.*s", b->cli->args.words[0], n.line,
+                     (int)n.reason_size, (const char *)b->text.p + n.id_size);
+            shown++;
+        }
+    }
+    return status;
+}
+
 static enum cli_exit show(struct building *b)
 {
     struct cli *c = b->cli;
@@ -379,6 +452,7 @@ static enum cli_exit show(struct building *b)
     /* These two outputs have no place for it. */
     if ((are_files_shown || c->args.output == OUTPUT_JSONL || c->args.output == OUTPUT_CSV) &&
         lacking + b->counts[FATE_FOLDED] > 0) {
+        status = status == CLI_DONE ? print_refused(b) : status;
         cli_note(c,
                  "payments left out of the files: %" PRIu64 "; duplicates: %" PRIu64
                  ". Use -o json to list them",

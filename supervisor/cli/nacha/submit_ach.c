@@ -161,7 +161,7 @@ static void take_file(void *impl, size_t i)
         return;
     }
     if (!submit_is_ach(f->path, f->input.all)) {
-        find(f, 0, ACH_RULE_ORDER, "this is not a NACHA file. Submit a JSON file separately");
+        find(f, 0, ACH_RULE_ORDER, "this is not a NACHA file. Submit a JSON or CSV file separately");
         return;
     }
     if (ach_intake_open(&f->intake, (struct ach_content){f->input.all, passed, &f->input}, f->forgiven,

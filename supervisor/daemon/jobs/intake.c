@@ -17,6 +17,7 @@
 #include "proto/client.h"
 #include "proto/level.h"
 #include "shard/ach/import/intake.h"
+#include "supervisor/daemon/jobs/intake_csv.h"
 #include "supervisor/daemon/jobs/intake_overlap.h"
 #include "supervisor/daemon/jobs/intake_places.h"
 #include "supervisor/input/ach_submission.h"
@@ -48,12 +49,14 @@ struct intake {
     struct stat st;              /* As it was read. */
     struct bytes text;
     struct arena arena;
-    struct ach_intake payments;
-    struct bytes settings; /* The leader's answer. */
-    size_t sent_count;     /* Of its payments; */
-    size_t piece_count;    /* those in the request, */
-    struct bytes request;  /* which is encoded here, */
-    struct bytes answer;   /* and what came back. */
+    bool is_csv;
+    struct intake_csv csv;
+    struct ach_intake payments; /* Of a CSV file it has only the id, the count and the destination. */
+    struct bytes settings;      /* The leader's answer. */
+    size_t sent_count;          /* Of its payments; */
+    size_t piece_count;         /* those in the request, */
+    struct bytes request;       /* which is encoded here, */
+    struct bytes answer;        /* and what came back. */
     size_t accepted_count;
     bool is_id_foreign; /* Its id belongs to another company's file. */
     enum ending ending;
@@ -175,15 +178,48 @@ out:
     return n == 0;
 }
 
+static bool is_fresh(const struct intake *x)
+{
+    /* Programs date a file as they like, also ahead; its last change is dated by the file system. */
+    int64_t written_s = x->st.st_mtime <= x->now_s ? x->st.st_mtime : x->st.st_ctime;
+    return x->now_s - written_s < INTAKE_SETTLE_S;
+}
+
 /* What is right is complete, as it ends with its totals and the rest of its last block. What is not, or is
  * forgiven that, may still be written. */
 static bool may_grow(const struct intake *x)
 {
     const ach_rule_set ends = 1u << ACH_RULE_BLOCKING | 1u << ACH_RULE_LENGTH;
-    /* Programs date a file as they like, also ahead; its last change is dated by the file system. */
-    int64_t written_s = x->st.st_mtime <= x->now_s ? x->st.st_mtime : x->st.st_ctime;
-    return (x->ending != ENDING_NONE || (x->payments.used & ends) != 0) &&
-           x->now_s - written_s < INTAKE_SETTLE_S;
+    return (x->ending != ENDING_NONE || (x->payments.used & ends) != 0) && is_fresh(x);
+}
+
+static void next_csv_request(struct intake *x)
+{
+    if (intake_csv_request(&x->csv, &x->request)) {
+        x->ending = ENDING_NONE;
+        return;
+    }
+    enum sg_err err = intake_csv_end(&x->csv, &x->accepted_count, &x->why);
+    x->ending = err == SG_OK ? ENDING_DONE : err == SG_INVALID ? ENDING_FAILED : ENDING_LATER;
+    if (x->accepted_count > 0) {
+        intake_csv_notes(&x->csv, &x->notes);
+    }
+}
+
+/* Nothing in a CSV file marks its end, so it is read only when it has stopped changing. */
+static void open_csv(struct intake *x)
+{
+    if (is_fresh(x)) {
+        return;
+    }
+    if (!intake_csv_open(&x->csv, &x->config->intake.csv, span_bytes(&x->text), &x->why)) {
+        x->ending = ENDING_FAILED;
+        return;
+    }
+    (void)snprintf(x->payments.id, sizeof x->payments.id, "%s", x->csv.file.id);
+    x->payments.count = x->csv.file.count;
+    x->payments.destination = x->csv.all.list.items[0].transfer.routing_number;
+    next_csv_request(x);
 }
 
 static void find_run(struct work *w)
@@ -197,6 +233,11 @@ static void find_run(struct work *w)
         return;
     }
     if (!read_text(x)) {
+        return;
+    }
+    x->is_csv = x->text.n > 0 && intake_csv_is_csv(&x->config->intake.csv, x->name, span_bytes(&x->text));
+    if (x->is_csv) {
+        open_csv(x);
         return;
     }
     if (x->st.st_size > (off_t)INTAKE_SIZE_MAX_BYTES) {
@@ -311,6 +352,14 @@ static void answer_run(struct work *w)
     }
 }
 
+static void csv_answer_run(struct work *w)
+{
+    struct intake *x = CONTAINER_OF(w, struct intake, work);
+    intake_csv_take(&x->csv, span_bytes(&x->answer));
+    bytes_release(&x->answer);
+    next_csv_request(x);
+}
+
 static void answer_done(struct work *w)
 {
     struct intake *x = CONTAINER_OF(w, struct intake, work);
@@ -326,7 +375,7 @@ static void on_submitted(void *token, struct bytes *reply)
     struct intake *x = token;
     x->answer = *reply;
     *reply = BYTES_NONE;
-    elsewhere(x, answer_run, answer_done);
+    elsewhere(x, x->is_csv ? csv_answer_run : answer_run, answer_done);
 }
 
 static void piece_done(struct work *w)
@@ -390,7 +439,9 @@ static void find_done(struct work *w)
     const struct request r = {.kind = REQUEST_SHARDS_SETTINGS,
                               .routing_number = x->payments.destination,
                               .timeout_ms = INTAKE_REQUEST_MS};
-    if (x->ending == ENDING_NONE) {
+    if (x->ending == ENDING_NONE && x->is_csv) {
+        send(x, on_submitted);
+    } else if (x->ending == ENDING_NONE) {
         ask(x, &r, on_settings);
     } else {
         finish(x);
@@ -460,6 +511,8 @@ static void forget(struct intake *x)
     arena_release(&x->arena);
     x->arena = ARENA_INIT;
     x->payments = (struct ach_intake){.count = 0};
+    intake_csv_release(&x->csv);
+    x->is_csv = false;
     x->sent_count = 0;
     x->is_id_foreign = false;
     x->accepted_count = 0;

@@ -5,6 +5,8 @@
  * with NAME.reason beside it. While no leader takes its payments it stays, and others have their turn. While files can't
  * be moved away nothing is submitted.
  *
+ * A CSV file goes the same way, with the requests of intake_csv.h, and its notes are written to NAME.notes in done_dir.
+ *
  * Nothing is locked, and several nodes may watch one directory: payments have the file's id, so whoever comes
  * second is told the same, and of two that move the file away one does. A crash at any point leaves the file
  * where it was, and it is gone through again.

@@ -2,17 +2,21 @@
  *
  * One that comes alone is answered by the status: 201 when it is accepted, 200 when it folded, a problem when it was not
  * taken. Of a list, also of one, the document tells of each, and the status is 200 when all were taken, else 207.
- * A dry run has the same statuses, but 200 in place of 201. */
+ * A dry run has the same statuses, but 200 in place of 201.
+ * A CSV file is answered as a list, and is submitted whole or not at all (supervisor/input/csv_submission.h). */
 #include <stdio.h>
 #include <string.h>
 
 #include "supervisor/http/http.h"
 #include "supervisor/http/routes.h"
-#include "supervisor/input/submission.h"
+#include "supervisor/input/csv_submission.h"
 #include "supervisor/verbs/views/view.h"
 
 struct posted {
     struct submission all;
+    bool is_csv;
+    bool is_checking; /* The dry run that comes before a CSV file is submitted. */
+    struct csv_file csv;
     struct submit_batch *batches;
     size_t batches_count;
     size_t *at;        /* Of each batch: how far it has got, */
@@ -77,9 +81,27 @@ static bool is_one(const struct http_visit *v, const struct posted *p)
     return p->all.list.count == 1 && !p->all.list.is_array && is_json;
 }
 
+static void give_csv(struct http_visit *v, struct posted *p)
+{
+    size_t counts[VERDICTS] = {0};
+    json_t *rows = json_array();
+
+    csv_submission_explain(&p->csv, &p->all, &v->arena);
+    submission_rows(&p->all, rows, counts);
+    json_t *document = submission_document(rows, counts);
+    if (p->all.is_dry_run) {
+        submission_mark_dry_run(document, counts);
+    }
+    csv_submission_describe(&p->csv, counts, document);
+    http_give_json(v, counts[ACCEPTED] + counts[FOLDED] + counts[VALID] == p->all.list.count ? 200 : 207,
+                   document);
+}
+
 static void finish(struct http_visit *v, struct posted *p)
 {
-    if (is_one(v, p)) {
+    if (p->is_csv) {
+        give_csv(v, p);
+    } else if (is_one(v, p)) {
         size_t counts[VERDICTS] = {0};
         json_t *rows = json_array();
         submission_rows(&p->all, rows, counts);
@@ -96,12 +118,18 @@ static void finish(struct http_visit *v, struct posted *p)
     }
 }
 
-static void release(void *work)
+static void release_batches(struct posted *p)
 {
-    struct posted *p = work;
     for (size_t i = 0; i < p->batches_count; i++) {
         arena_release(&p->batches[i].arena);
     }
+}
+
+static void release(void *work)
+{
+    struct posted *p = work;
+    release_batches(p);
+    csv_file_release(&p->csv);
     transfer_list_release(&p->all.list);
 }
 
@@ -128,8 +156,17 @@ static void leave(struct posted *p, size_t number)
                      "not submitted, because earlier payments took too long. Send it again");
 }
 
+static void group(struct http_visit *v, struct posted *p)
+{
+    release_batches(p);
+    submission_group(&p->all, &v->arena, &p->batches, &p->batches_count);
+    p->at = arena_array(&v->arena, p->batches_count, sizeof *p->at);
+    p->asked = arena_array(&v->arena, p->batches_count, sizeof *p->asked);
+    p->next = 0;
+}
+
 /* The transfers of a routing number go in their order, those of some of them at once. */
-static void go_on(struct http_visit *v, struct posted *p)
+static void send_more(struct http_visit *v, struct posted *p)
 {
     while (p->next < p->batches_count && is_late(v, p)) {
         leave(p, p->next++);
@@ -137,6 +174,18 @@ static void go_on(struct http_visit *v, struct posted *p)
     while (p->under_way < SUBMIT_SHARDS_INFLIGHT_MAX && p->next < p->batches_count) {
         p->under_way++;
         send_part(v, p, p->next++);
+    }
+}
+
+static void go_on(struct http_visit *v, struct posted *p)
+{
+    send_more(v, p);
+    if (p->under_way == 0 && p->is_checking) {
+        p->is_checking = false;
+        if (csv_submission_goes_on(&p->csv, &p->all)) {
+            group(v, p);
+            send_more(v, p);
+        }
     }
     if (p->under_way == 0) {
         finish(v, p);
@@ -169,10 +218,20 @@ static struct span key_of(const struct http_visit *v)
 }
 
 /* The router has refused any value but true and false. */
-static bool is_dry_run(const struct http_visit *v)
+static struct span arg_of(const struct http_visit *v, const char *name)
 {
     for (size_t i = 0; i < v->target.args_count; i++) {
-        if (span_is(v->target.args[i].name, "dry_run") && !span_is(v->target.args[i].value, "false")) {
+        if (span_is(v->target.args[i].name, name)) {
+            return v->target.args[i].value;
+        }
+    }
+    return SPAN_NONE;
+}
+
+static bool has_flag(const struct http_visit *v, const char *name)
+{
+    for (size_t i = 0; i < v->target.args_count; i++) {
+        if (span_is(v->target.args[i].name, name) && !span_is(v->target.args[i].value, "false")) {
             return true;
         }
     }
@@ -189,18 +248,41 @@ static bool has_invalid(const struct transfer_list *list)
     return false;
 }
 
-void http_run_submit(struct http_visit *v)
+static enum sg_err read_body(struct http_visit *v, struct posted *p, char why[CSV_WHY_SIZE])
 {
     const struct transfer_usual usual = {.id = key_of(v), .count_max = HTTP_TRANSFERS_MAX};
+    const struct csv_options o = {.columns = arg_of(v, "columns"),
+                                  .defaults = arg_of(v, "defaults"),
+                                  .unit = arg_of(v, "unit"),
+                                  .date_order = arg_of(v, "date_order"),
+                                  .cuts_names = has_flag(v, "cut_names"),
+                                  .payments_max = HTTP_TRANSFERS_MAX};
+
+    p->is_csv = http_has_type(v, HTTP_CSV);
+    if (p->is_csv) {
+        p->is_checking = !p->all.is_dry_run;
+        p->all.is_dry_run = true;
+        return csv_file_read(span_bytes(&v->x->body), &o, &v->arena, &p->csv, &p->all.list, why);
+    }
+    if (csv_has_options(&o)) {
+        (void)snprintf(
+            why, CSV_WHY_SIZE,
+            "columns, defaults, unit, date_order and cut_names work only with 'Content-Type: " HTTP_CSV "'");
+        return SG_INVALID;
+    }
+    return transfer_json_parse(span_bytes(&v->x->body), &usual, &v->arena, &p->all.list, why, CSV_WHY_SIZE);
+}
+
+void http_run_submit(struct http_visit *v)
+{
     uint32_t patience_ms = http_options_of(v)->patience_ms;
     struct posted *p = arena_alloc(&v->arena, sizeof *p);
-    char why[256];
+    char why[CSV_WHY_SIZE];
 
     v->work = p;
     v->release = release;
-    p->all.is_dry_run = is_dry_run(v);
-    enum sg_err err =
-        transfer_json_parse(span_bytes(&v->x->body), &usual, &v->arena, &p->all.list, why, sizeof why);
+    p->all.is_dry_run = has_flag(v, "dry_run");
+    enum sg_err err = read_body(v, p, why);
     if (err != SG_OK || has_invalid(&p->all.list)) {
         http_trace_invalid(v);
     }
@@ -209,12 +291,12 @@ void http_run_submit(struct http_visit *v)
         return;
     }
     if (err != SG_OK) {
-        http_fail(v, err, "%s", why);
+        bool names_option = p->is_csv && strstr(why, " --") != NULL;
+        http_fail(v, err, "%s%s", why,
+                  names_option ? ". Over HTTP, options are query parameters, as in ?date_order=mdy" : "");
         return;
     }
     p->until_ms = http_now_ms(v) + (patience_ms != 0 ? patience_ms : HTTP_SUBMIT_MS);
-    submission_group(&p->all, &v->arena, &p->batches, &p->batches_count);
-    p->at = arena_array(&v->arena, p->batches_count, sizeof *p->at);
-    p->asked = arena_array(&v->arena, p->batches_count, sizeof *p->asked);
+    group(v, p);
     go_on(v, p);
 }

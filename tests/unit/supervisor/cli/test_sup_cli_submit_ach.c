@@ -263,7 +263,7 @@ static void what_makes_no_sense_is_usage(void **state)
     assert_says(f->errors, "totals is not a rule that can be relaxed. These are: record-length,");
     assert_int_equal(cli_run(f, (const char *const[]){"transfers", "submit", golden, f->path, NULL}),
                      CLI_FAILED);
-    assert_says(f->output, "this is not a NACHA file. Submit a JSON file separately");
+    assert_says(f->output, "this is not a NACHA file. Submit a JSON or CSV file separately");
 }
 
 int main(void)
