@@ -406,22 +406,6 @@ static enum cli_exit note_refused(struct building *b)
     return status;
 }
 
-/* For outputs that have no list of rejected payments. */
-static enum cli_exit print_refused(struct building *b)
-{
-    enum cli_exit status = scratch_rewind(b->cli, b->notes);
-    struct noted n;
-    for (size_t shown = 0; status == CLI_DONE && b->counts[FATE_REFUSED] > 0 &&
-                           shown < SUBMIT_ROWS_SHOWN_MAX && read_note(b, &n, &status);) {
-        if (n.fate == FATE_REFUSED) {
-            cli_note(b->cli, "%s:%" PRIu64 ": rejected: %.*s", b->cli->args.words[0], n.line,
-                     (int)n.reason_size, (const char *)b->text.p + n.id_size);
-            shown++;
-        }
-    }
-    return status;
-}
-
 static enum cli_exit show(struct building *b)
 {
     struct cli *c = b->cli;
@@ -452,7 +436,6 @@ static enum cli_exit show(struct building *b)
     /* These two outputs have no place for it. */
     if ((are_files_shown || c->args.output == OUTPUT_JSONL || c->args.output == OUTPUT_CSV) &&
         lacking + b->counts[FATE_FOLDED] > 0) {
-        status = status == CLI_DONE ? print_refused(b) : status;
         cli_note(c,
                  "payments left out of the files: %" PRIu64 "; duplicates: %" PRIu64
                  ". Use -o json to list them",
