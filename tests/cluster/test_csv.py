@@ -55,7 +55,8 @@ def drop(c, name, text):
 
 
 def post(c, text, **more):
-    return ask(c.nodes[1], "POST", "/v1/transfers?" + urlencode(QUERY | more), text.encode().decode("latin-1"), kind="text/csv; charset=utf-8")
+    target = "/v1/transfers?" + urlencode(QUERY | more)
+    return ask(c.nodes[1], "POST", target, text.encode().decode("latin-1"), kind="text/csv; charset=utf-8")
 
 
 def stored(c):
