@@ -110,6 +110,7 @@ THIRD_PARTY = [
     ("protobuf-c/*", ["proto/*.[ch]", "tests/unit/proto/*.c"], None),
     ("*.pb-c.h", ["proto/*.c"], None),
     ("cmocka.h", ["tests/*"], None),
+    ("iconv.h", ["tests/support/test_charset.c"], 1),
 ]
 
 PURE = """assert ctype errno float inttypes iso646 limits locale math setjmp stdalign stdarg

@@ -7,7 +7,6 @@
 
 #include "proto/base/charset.h"
 #include "proto/base/mem.h"
-#include "shard/ach/format/text.h"
 
 const char *bank_answer_name(enum bank_answer a)
 {

@@ -18,8 +18,8 @@ def revert(node):
     shutil.copytree(node.dir + ".snapshot", node.dir)
 
 
-def snapshot_all(c):
-    c.hashes_equal(A)
+def snapshot_all(c, aba=A):
+    c.hashes_equal(aba)
     for node in c.nodes:
         node.kill()
     for node in c.nodes:

@@ -374,7 +374,7 @@ def test_disaster_recovery():
 
 def test_all_disks_are_reverted():
     with shard() as (o, bank):
-        snapshot_all(o.c)
+        snapshot_all(o.c, A)
         o.close()
         revert_all(o.c)
         o.close("sealed")

@@ -20,7 +20,8 @@ static bool is_harmless(struct span why)
     return why.n >= n && span_is(span_of(why.p + why.n - n, n), ACH_INBOUND_HARMLESS);
 }
 
-const char *item_advice(const struct item_row *item)
+/* Return the advice for an item that needs other advice than its fault alone suggests, or NULL. */
+static const char *special_advice(const struct item_row *item)
 {
     if (item->dishonored_by != 0 && item->fault != ITEM_FAULT_NONE) {
         return "your dishonor or contest is submitted ('shardgate returns show ABA N' names it). Resolve "
@@ -49,6 +50,15 @@ const char *item_advice(const struct item_row *item)
          item->fault == ITEM_FAULT_AGAIN)) {
         return "this is a sanctions return: take it to your compliance officer and the bank before you "
                "resolve it";
+    }
+    return NULL;
+}
+
+const char *item_advice(const struct item_row *item)
+{
+    const char *special = special_advice(item);
+    if (special != NULL) {
+        return special;
     }
     bool can_be_accepted =
         item->item.kind == ITEM_RETURN || item->item.kind == ITEM_CHANGE || item->item.kind == ITEM_ENTRY;

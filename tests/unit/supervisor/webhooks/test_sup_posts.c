@@ -378,7 +378,7 @@ static char *text_at(const json_t *o, const char *path)
         o = json_is_array(o) ? json_array_get(o, strtoul(path, NULL, 10)) : json_object_getn(o, path, n);
         path += n + (path[n] == '.');
     }
-    return o == NULL ? strdup("absent") : json_dumps(o, JSON_ENCODE_ANY | JSON_COMPACT);
+    return o == NULL ? mem_strdup("absent") : json_dumps(o, JSON_ENCODE_ANY | JSON_COMPACT);
 }
 
 #define PPD "5200NORTHWIND LLC                       1987654321PPDPAYROLL         2611243291021000020000001\n"
