@@ -47,6 +47,12 @@ struct bank_dirs bank_dirs_of(const struct bank_request *r)
 /* --- Lists ------------------------------------------------------------------------- */
 
 /* A star that fails is tried again one character later; those before it never need it. */
+static bool is_same_character(uint8_t a, uint8_t b, bool ignores_case)
+{
+    bool is_letter = (a >= 'a' && a <= 'z') || (a >= 'A' && a <= 'Z');
+    return a == b || (ignores_case && is_letter && (a ^ b) == ('a' ^ 'A'));
+}
+
 bool bank_name_matches(struct span pattern, struct span name, bool ignores_case)
 {
     size_t p = 0, n = 0;
@@ -55,8 +61,7 @@ bool bank_name_matches(struct span pattern, struct span name, bool ignores_case)
         if (p < pattern.n && pattern.p[p] == '*') {
             after_star = ++p;
             from = n;
-        } else if (p < pattern.n && (ignores_case ? text_upper(pattern.p[p]) == text_upper(name.p[n])
-                                                  : pattern.p[p] == name.p[n])) {
+        } else if (p < pattern.n && is_same_character(pattern.p[p], name.p[n], ignores_case)) {
             p++;
             n++;
         } else if (after_star != 0) {

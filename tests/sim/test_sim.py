@@ -17,9 +17,10 @@ import subprocess
 import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-SEEDS = "1..120"
+# The three ranges do not overlap, because every mode checks its seeds fully.
 FEW_SEEDS = "1..60"
-SAME = "1..12"
+SEEDS = "61..108"
+SAME = "109..120"
 SCENARIO_SEEDS = "1..4"
 FEW = {"flood": "1..1", "long_history": "1..1"}  # Tens of thousands of transfers each.
 PLANTED_SEEDS = "1..300"
