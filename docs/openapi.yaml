@@ -21,13 +21,42 @@ paths:
     post:
       operationId: postTransfers
       tags: [payments]
-      summary: 'Submit payments: an object, an array or JSON lines'
+      summary: 'Submit payments: an object, an array, JSON lines or CSV'
       description: Needs the role `submit`.
       parameters:
       - name: dry_run
         in: query
         required: false
         description: Check the payments, and submit nothing.
+        schema: {type: boolean}
+      - name: columns
+        in: query
+        required: false
+        description: 'CSV: the column for each field whose header is not recognized, such as amount=Take Home.'
+        schema: {type: string}
+      - name: defaults
+        in: query
+        required: false
+        description: 'CSV: values for rows that have none, such as originator=acme,sec=PPD.'
+        schema: {type: string}
+      - name: unit
+        in: query
+        required: false
+        description: 'CSV: whether amounts are dollars or cents, if the file does not say.'
+        schema:
+          type: string
+          enum: [dollars, cents]
+      - name: date_order
+        in: query
+        required: false
+        description: 'CSV: whether 12/1/2026 has the month first (mdy) or the day (dmy).'
+        schema:
+          type: string
+          enum: [mdy, dmy]
+      - name: cut_names
+        in: query
+        required: false
+        description: 'CSV: shorten names that are too long, instead of rejecting the file.'
         schema: {type: boolean}
       - name: traceparent
         in: header
@@ -68,6 +97,8 @@ paths:
               addenda: [INVOICE 4711]
               metadata: {invoice: '4711'}
           application/jsonl:
+            schema: {type: string}
+          text/csv:
             schema: {type: string}
       responses:
         '200':
@@ -566,8 +597,8 @@ paths:
               properties:
                 restored: {type: boolean, description: Only payments that were put on hold by a restore from a backup.}
                 originator: {type: string, description: Only payments of this originator.}
-                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that ''transfers submit'' printed
-                    for it.'}
+                submitted_file: {type: string, description: 'Only payments of this submitted NACHA or CSV file, by the ID that ''transfers submit''
+                    printed for it.'}
                 reason: {type: string, description: Why the payments may be sent.}
                 dry_run: {type: boolean, description: 'Count the payments and dollars, and change nothing.'}
             example: {reason: asked for by treasury}
@@ -662,8 +693,8 @@ paths:
               properties:
                 restored: {type: boolean, description: Only payments that were put on hold by a restore from a backup.}
                 originator: {type: string, description: Only payments of this originator.}
-                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that ''transfers submit'' printed
-                    for it.'}
+                submitted_file: {type: string, description: 'Only payments of this submitted NACHA or CSV file, by the ID that ''transfers submit''
+                    printed for it.'}
                 reason: {type: string, description: 'How the payments were made, and who confirmed it.'}
                 dry_run: {type: boolean, description: 'Count the payments and dollars, and change nothing.'}
             example: {reason: asked for by treasury}
@@ -1753,8 +1784,8 @@ paths:
                 from: {type: integer, format: int64, minimum: 0, description: 'Continue from this position: the field ''next'' of a previous response
                     in which ''more'' is true.'}
                 originator: {type: string, description: Only payments of this originator.}
-                submitted_file: {type: string, description: 'Only payments of this submitted NACHA file, by the ID that ''transfers submit'' printed
-                    for it.'}
+                submitted_file: {type: string, description: 'Only payments of this submitted NACHA or CSV file, by the ID that ''transfers submit''
+                    printed for it.'}
                 reason: {type: string, description: Why the payments are reversed; kept in each reversal's metadata.}
                 dry_run: {type: boolean, description: 'Show the payments and dollars, and change nothing.'}
       responses:
@@ -5078,7 +5109,7 @@ webhooks:
       - name: webhook-id
         in: header
         required: false
-        description: A digest of the payload.
+        description: The message's ID. A retry of the same events repeats it.
         schema: {type: string}
       - name: webhook-timestamp
         in: header
@@ -5123,7 +5154,7 @@ webhooks:
       - name: webhook-id
         in: header
         required: false
-        description: A digest of the payload.
+        description: The message's ID. A retry of the same events repeats it.
         schema: {type: string}
       - name: webhook-timestamp
         in: header
@@ -5168,7 +5199,7 @@ webhooks:
       - name: webhook-id
         in: header
         required: false
-        description: A digest of the payload.
+        description: The message's ID. A retry of the same events repeats it.
         schema: {type: string}
       - name: webhook-timestamp
         in: header
@@ -5215,6 +5246,29 @@ webhooks:
                   fileHeader: {id: '', immediateDestination: '123000000', immediateOrigin: '123000000', fileCreationDate: '261227', fileCreationTime: '1307',
                     fileIDModifier: A, immediateDestinationName: FABLE BANK, immediateOriginName: ACME ANVILS, referenceCode: ''}
                   fileControl: {id: '', batchCount: 4, blockCount: 2, entryAddendaCount: 8, entryHash: 49200000, totalDebit: 0, totalCredit: 102}
+                  NotificationOfChange: null
+                  ReturnEntries:
+                  - batchHeader: {id: '', serviceClassCode: 200, companyName: ACME ANVILS, companyDiscretionaryData: '', companyIdentification: '1234567890',
+                      standardEntryClassCode: PPD, companyEntryDescription: SALARY, companyDescriptiveDate: '', effectiveEntryDate: '261228',
+                      settlementDate: '361', originatorStatusCode: 1, ODFIIdentification: 09100001, batchNumber: 1}
+                    entryDetails:
+                    - id: ''
+                      transactionCode: 21
+                      RDFIIdentification: '12300000'
+                      checkDigit: '0'
+                      DFIAccountNumber: '7000001'
+                      amount: 101
+                      identificationNumber: T0000001
+                      individualName: GOLDIE LOCKS
+                      discretionaryData: ''
+                      addendaRecordIndicator: 1
+                      traceNumber: 091000017700001
+                      category: Return
+                      addenda99: {id: '', typeCode: '99', returnCode: R03, originalTrace: '123000000000001', dateOfDeath: '', originalDFI: 09100001,
+                        addendaInformation: '', traceNumber: 091000017700001}
+                    batchControl: {id: '', serviceClassCode: 200, entryAddendaCount: 2, entryHash: 12300000, totalDebit: 0, totalCredit: 101,
+                      companyIdentification: '1234567890', ODFIIdentification: 09100001, batchNumber: 1}
+                  validateOpts: {allowMissingFileHeader: true, allowMissingFileControl: true, allowUnorderedBatchNumbers: true}
                 returns:
                 - batchHeader: {id: '', serviceClassCode: 200, companyName: ACME ANVILS, companyDiscretionaryData: '', companyIdentification: '1234567890',
                     standardEntryClassCode: PPD, companyEntryDescription: SALARY, companyDescriptiveDate: '', effectiveEntryDate: '261228', settlementDate: '361',
@@ -5631,7 +5685,7 @@ components:
           enum: [cancelled, abandoned, held]
           description: Present if the payment is accepted but will not go out as things stand.
         note: {type: string, description: A warning about an accepted payment.}
-        duplicate_of: {type: string, description: The id or name of the NACHA file that this payment's batch repeats.}
+        duplicate_of: {type: string, description: The id or name of the NACHA or CSV file that this payment's batch repeats.}
         stream: {type: string, description: 'The stream that takes it, if the shard has streams.'}
         next_window: {$ref: '#/components/schemas/NextWindow', description: The window that will take it.}
         effective_date: {type: string, format: date, description: The effective entry date that it will get.}
@@ -5710,10 +5764,25 @@ components:
           enum: [cancelled, abandoned, held]
           description: Present if the payment is accepted but will not go out as things stand.
         note: {type: string, description: A warning about an accepted payment.}
-        duplicate_of: {type: string, description: The id or name of the NACHA file that this payment's batch repeats.}
+        duplicate_of: {type: string, description: The id or name of the NACHA or CSV file that this payment's batch repeats.}
         stream: {type: string, description: 'The stream that takes it, if the shard has streams.'}
         next_window: {$ref: '#/components/schemas/NextWindow', description: The window that will take it.}
         effective_date: {type: string, format: date, description: The effective entry date that it will get.}
+    CsvFile:
+      description: What a submitted CSV file contains. Its sums leave out rows that could not be read.
+      type: object
+      required: [debit_cents, credit_cents, id, entries, notes]
+      properties:
+        debit_cents: {type: integer, format: int64, description: 'The sum of the debits, in cents.'}
+        credit_cents: {type: integer, format: int64, description: 'The sum of the credits, in cents.'}
+        id:
+          type: [string, 'null']
+          description: The file's id, which begins the ids of its payments, or null if the file has an id column.
+        entries: {type: integer, format: int64, description: The number of its payments.}
+        notes:
+          type: array
+          items: {type: string}
+          description: The rows that were skipped, the columns that were ignored, and warnings.
     Results:
       description: The results of a list of payments.
       type: object
@@ -5732,8 +5801,10 @@ components:
           description: One result for each payment, in the order of the request.
         valid: {type: integer, format: int64, description: The number of payments that a dry run would accept.}
         dry_run: {type: boolean, description: Present for a dry run.}
+        file: {$ref: '#/components/schemas/CsvFile', description: What a submitted CSV file contains. Its sums leave out rows that could not be
+            read.}
     Submitted:
-      description: One result for a single JSON object, and a list of results for an array or JSON lines.
+      description: One result for a single JSON object, and a list of results for an array, JSON lines or CSV.
       anyOf:
       - {$ref: '#/components/schemas/Result'}
       - {$ref: '#/components/schemas/Results'}
@@ -7360,7 +7431,7 @@ components:
       required: [id, immediateDestination, immediateOrigin, fileCreationDate, fileCreationTime, fileIDModifier, immediateDestinationName, immediateOriginName,
         referenceCode]
       properties:
-        id: {type: string, description: Always empty.}
+        id: {type: string, description: 'The SHA-1 of a file or an entry, as achgateway computes it. Empty for other records.'}
         immediateDestination: {type: string, description: The immediate destination.}
         immediateOrigin: {type: string, description: The immediate origin.}
         fileCreationDate: {type: string, description: 'The creation date, as YYMMDD.'}
@@ -7375,7 +7446,7 @@ components:
       required: [id, serviceClassCode, companyIdentification, ODFIIdentification, batchNumber, companyName, companyDiscretionaryData, standardEntryClassCode,
         companyEntryDescription, companyDescriptiveDate, effectiveEntryDate, settlementDate, originatorStatusCode]
       properties:
-        id: {type: string, description: Always empty.}
+        id: {type: string, description: 'The SHA-1 of a file or an entry, as achgateway computes it. Empty for other records.'}
         serviceClassCode: {type: integer, format: int64, description: The service class code.}
         companyIdentification: {type: string, description: The company identification.}
         ODFIIdentification: {type: string, description: The originating bank's first eight digits.}
@@ -7393,7 +7464,7 @@ components:
       type: object
       required: [id, serviceClassCode, companyIdentification, ODFIIdentification, batchNumber, entryAddendaCount, entryHash, totalDebit, totalCredit]
       properties:
-        id: {type: string, description: Always empty.}
+        id: {type: string, description: 'The SHA-1 of a file or an entry, as achgateway computes it. Empty for other records.'}
         serviceClassCode: {type: integer, format: int64, description: The service class code.}
         companyIdentification: {type: string, description: The company identification.}
         ODFIIdentification: {type: string, description: The originating bank's first eight digits.}
@@ -7407,7 +7478,7 @@ components:
       type: object
       required: [id, entryAddendaCount, entryHash, totalDebit, totalCredit, batchCount, blockCount]
       properties:
-        id: {type: string, description: Always empty.}
+        id: {type: string, description: 'The SHA-1 of a file or an entry, as achgateway computes it. Empty for other records.'}
         entryAddendaCount: {type: integer, format: int64, description: The number of entry and addenda records.}
         entryHash: {type: integer, format: int64, description: The entry hash.}
         totalDebit: {type: integer, format: int64, description: 'The sum of the debits, in cents.'}
@@ -7419,7 +7490,7 @@ components:
       type: object
       required: [id, typeCode, paymentRelatedInformation, sequenceNumber, entryDetailSequenceNumber]
       properties:
-        id: {type: string, description: Always empty.}
+        id: {type: string, description: 'The SHA-1 of a file or an entry, as achgateway computes it. Empty for other records.'}
         typeCode: {type: string, description: The addenda type code.}
         paymentRelatedInformation: {type: string, description: The information.}
         sequenceNumber: {type: integer, format: int64, description: The addenda sequence number.}
@@ -7429,7 +7500,7 @@ components:
       type: object
       required: [id, typeCode, originalTrace, originalDFI, traceNumber, changeCode, correctedData]
       properties:
-        id: {type: string, description: Always empty.}
+        id: {type: string, description: 'The SHA-1 of a file or an entry, as achgateway computes it. Empty for other records.'}
         typeCode: {type: string, description: The addenda type code.}
         originalTrace: {type: string, description: The original entry's trace number.}
         originalDFI: {type: string, description: The first eight digits of the original receiving bank.}
@@ -7441,7 +7512,7 @@ components:
       type: object
       required: [id, typeCode, originalTrace, originalDFI, traceNumber, returnCode, dateOfDeath, addendaInformation]
       properties:
-        id: {type: string, description: Always empty.}
+        id: {type: string, description: 'The SHA-1 of a file or an entry, as achgateway computes it. Empty for other records.'}
         typeCode: {type: string, description: The addenda type code.}
         originalTrace: {type: string, description: The original entry's trace number.}
         originalDFI: {type: string, description: The first eight digits of the original receiving bank.}
@@ -7449,13 +7520,14 @@ components:
         returnCode: {type: string, description: The return code.}
         dateOfDeath: {type: string, description: 'The date of death, or empty.'}
         addendaInformation: {type: string, description: The addenda information.}
+    GatewayObject: {description: An object with the keys that moov-io/ach gives it., type: object}
     GatewayEntry:
       description: An entry detail record with its addenda.
       type: object
       required: [id, transactionCode, RDFIIdentification, checkDigit, DFIAccountNumber, amount, identificationNumber, individualName, discretionaryData,
         addendaRecordIndicator, traceNumber, category]
       properties:
-        id: {type: string, description: Always empty.}
+        id: {type: string, description: 'The SHA-1 of a file or an entry, as achgateway computes it. Empty for other records.'}
         transactionCode: {type: integer, format: int64, description: The transaction code.}
         RDFIIdentification: {type: string, description: The receiving bank's first eight digits.}
         checkDigit: {type: string, description: Their check digit.}
@@ -7468,14 +7540,18 @@ components:
         traceNumber: {type: string, description: The trace number.}
         category:
           type: string
-          enum: [Forward, Return, NOC]
+          enum: [Forward, Return, NOC, DishonoredReturn, DishonoredReturnContested]
           description: The kind of entry.
         addenda05:
           type: array
           items: {$ref: '#/components/schemas/GatewayAddenda05'}
           description: Its payment-related information.
+        addenda02: {$ref: '#/components/schemas/GatewayObject', description: Its terminal information.}
         addenda98: {$ref: '#/components/schemas/GatewayAddenda98', description: The addenda record of a NOC.}
+        addenda98Refused: {$ref: '#/components/schemas/GatewayObject', description: Its refusal of an NOC.}
         addenda99: {$ref: '#/components/schemas/GatewayAddenda99', description: The addenda record of a return.}
+        addenda99Dishonored: {$ref: '#/components/schemas/GatewayObject', description: Its dishonor of a return.}
+        addenda99Contested: {$ref: '#/components/schemas/GatewayObject', description: Its contest of a dishonored return.}
     GatewayBatch:
       description: A batch.
       type: object
@@ -7490,15 +7566,27 @@ components:
     GatewayFile:
       description: A NACHA file.
       type: object
-      required: [id, batches, IATBatches]
+      required: [id, batches, IATBatches, ReturnEntries, NotificationOfChange, validateOpts]
       properties:
-        id: {type: string, description: Always empty.}
+        id: {type: string, description: 'The SHA-1 of a file or an entry, as achgateway computes it. Empty for other records.'}
         fileHeader: {$ref: '#/components/schemas/GatewayFileHeader', description: A file header record.}
         batches:
           type: array
           items: {$ref: '#/components/schemas/GatewayBatch'}
           description: Its batches.
-        IATBatches: {type: 'null', description: Always null.}
+        IATBatches:
+          type: [array, 'null']
+          items: {$ref: '#/components/schemas/GatewayObject'}
+          description: Its IAT batches.
+        ReturnEntries:
+          type: [array, 'null']
+          items: {$ref: '#/components/schemas/GatewayBatch'}
+          description: Its batches with returns.
+        NotificationOfChange:
+          type: [array, 'null']
+          items: {$ref: '#/components/schemas/GatewayBatch'}
+          description: Its batches with NOCs.
+        validateOpts: {$ref: '#/components/schemas/GatewayObject', description: The options that moov-io/ach needs to decode it.}
         fileControl: {$ref: '#/components/schemas/GatewayFileControl', description: A file control record.}
     GatewayInbound:
       description: A file from the bank (ReturnFile, CorrectionFile, PrenoteFile, ReconciliationFile and IncomingFile).
@@ -7514,7 +7602,11 @@ components:
         returns:
           type: array
           items: {$ref: '#/components/schemas/GatewayBatch'}
-          description: The returned or reconciled entries.
+          description: The returned entries. In a ReconciliationFile, a copy of `reconciliations`.
+        reconciliations:
+          type: array
+          items: {$ref: '#/components/schemas/GatewayBatch'}
+          description: The reconciled entries.
         corrections:
           type: array
           items: {$ref: '#/components/schemas/GatewayBatch'}
@@ -7523,6 +7615,14 @@ components:
           type: array
           items: {$ref: '#/components/schemas/GatewayBatch'}
           description: The prenotes.
+    GatewayReconciled:
+      description: One entry of a reconciliation file (ReconciliationEntry).
+      type: object
+      required: [filename, batchHeader, entry]
+      properties:
+        filename: {type: string, description: The file's name at the bank.}
+        batchHeader: {$ref: '#/components/schemas/GatewayBatchHeader', description: A batch header record.}
+        entry: {$ref: '#/components/schemas/GatewayEntry', description: An entry detail record with its addenda.}
     GatewayUploaded:
       description: A submitted file has reached the bank (FileUploaded).
       type: object
@@ -7563,6 +7663,7 @@ components:
       - {$ref: '#/components/schemas/GatewayCancelled'}
       - {$ref: '#/components/schemas/GatewayInvalid'}
       - {$ref: '#/components/schemas/GatewayInbound'}
+      - {$ref: '#/components/schemas/GatewayReconciled'}
     GatewayPayload:
       description: One event in achgateway's format.
       type: object
@@ -7570,7 +7671,8 @@ components:
       properties:
         type:
           type: string
-          enum: [FileUploaded, FileCancellationResponse, InvalidQueueFile, ReturnFile, CorrectionFile, PrenoteFile, ReconciliationFile, IncomingFile]
+          enum: [FileUploaded, FileCancellationResponse, InvalidQueueFile, ReturnFile, CorrectionFile, PrenoteFile, ReconciliationFile, ReconciliationEntry,
+            IncomingFile]
           description: The event's type.
         event: {$ref: '#/components/schemas/GatewayEvent', description: The event of the payload's type.}
     EndpointClass:

@@ -46,13 +46,13 @@ struct bank_dirs bank_dirs_of(const struct bank_request *r)
 
 /* --- Lists ------------------------------------------------------------------------- */
 
-/* A star that fails is tried again one character later; those before it never need it. */
 static bool is_same_character(uint8_t a, uint8_t b, bool ignores_case)
 {
     bool is_letter = (a >= 'a' && a <= 'z') || (a >= 'A' && a <= 'Z');
     return a == b || (ignores_case && is_letter && (a ^ b) == ('a' ^ 'A'));
 }
 
+/* A star that fails is tried again one character later; those before it never need it. */
 bool bank_name_matches(struct span pattern, struct span name, bool ignores_case)
 {
     size_t p = 0, n = 0;
