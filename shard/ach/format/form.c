@@ -112,7 +112,7 @@ static size_t narrow(struct ach_form *f, uint64_t size)
     for (size_t at = 0, step; at < f->text_size; at += step) {
         const uint8_t *p = f->held + at;
         step = sequence_size(span_of(p, f->text_size - at));
-        text[n++] = step == 1 ? p[0] : p[0] < 0xc4 ? (uint8_t)(p[0] << 6 | (p[1] & 0x3f)) : NOT_LATIN_1;
+        text[n++] = (uint8_t)(step == 1 ? p[0] : p[0] < 0xc4 ? p[0] << 6 | (p[1] & 0x3f) : NOT_LATIN_1);
     }
     size_t saved = f->text_size - n;
     if (n > ACH_RECORD_SIZE || size - saved < ACH_RECORD_SIZE) {
