@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/settings/keys.h"
 #include "shard/ports/poster.h"
 #include "shard/state/rows/event.h"
 #include "supervisor/catalog/check.h"
@@ -98,6 +99,15 @@ static enum sg_err check_hook(struct judge *j, const struct hook_settings *h)
         return judge_refuse(j, "%s: retry_for: must be from 1m to 2160h", what);
     }
     enum sg_err err = check_types(j, h, what);
+    /* A shard's check covers its hooks, but the catalog also stores a hook that no shard uses. */
+    struct hook_settings copy = *h;
+    const struct settings alone = {.level = j->level, .hooks = &copy, .hooks_count = 1};
+    const struct key *newer = j->level >= LEVEL_HOOKS ? settings_find_newer_key(&alone) : NULL;
+    if (err == SG_OK && newer != NULL) {
+        return judge_refuse(j,
+                            "%s: %s is not available before format version %u. Run: shardgate upgrade status",
+                            what, newer->name, (unsigned)newer->since);
+    }
     return err == SG_OK ? check_way_to(j, &h->way, what) : err;
 }
 
