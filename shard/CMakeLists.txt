@@ -1,7 +1,7 @@
 file(GLOB_RECURSE ach_sources CONFIGURE_DEPENDS ach/*.c)
-file(GLOB_RECURSE state_sources CONFIGURE_DEPENDS state/*.c)
+file(GLOB_RECURSE state_sources CONFIGURE_DEPENDS state/*.c ports/poster.c)
 file(GLOB engine_sources CONFIGURE_DEPENDS engine/*.c)
-file(GLOB core_sources CONFIGURE_DEPENDS *.c duties/*.c upload/*.c replica/*.c ports/bank.c ports/poster.c)
+file(GLOB core_sources CONFIGURE_DEPENDS *.c duties/*.c upload/*.c replica/*.c ports/bank.c)
 
 # What the state machine and the engine share; linked into tests of either.
 shardgate_objects(shard_rows SOURCES ports/machine.c)

@@ -96,7 +96,7 @@ static bool starts_like(struct span text, const char *pattern)
 {
     for (size_t i = 0; pattern[i] != '\0'; i++) {
         if (i == text.n ||
-            (pattern[i] == '9' ? text.p[i] < '0' || text.p[i] > '9' : text.p[i] != pattern[i])) {
+            (pattern[i] == '9' ? text.p[i] < '0' || text.p[i] > '9' : text.p[i] != (uint8_t)pattern[i])) {
             return false;
         }
     }
@@ -217,6 +217,7 @@ static void put_field(struct moov_reader *r, const struct moov_field *f, const j
         put_time(r, f, trim(text));
         break;
     case MOOV_PLACE:
+        CHECK(f->size > 0);
         put_digits(r->record + f->at, f->size, r->place);
         break;
     case MOOV_TRACE:

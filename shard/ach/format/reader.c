@@ -118,6 +118,11 @@ enum sg_err ach_reader_next(struct ach_reader *r, struct ach_record *out, char *
         return finish(r, why, why_size);
     }
     if (!take_line(r, &line)) {
+        if (!r->is_begun) {
+            r->line = 1;
+            return fail(r, 1, why, why_size,
+                        "the file header record is missing, so this is not a NACHA file");
+        }
         r->line++;
         return fail(r, 1, why, why_size, "the file control record is missing");
     }

@@ -326,6 +326,8 @@ void ach_check_end(struct ach_check *c)
     check_entry_end(c, 0);
     if (c->records_count == 0 && c->transmission_count > 0) {
         tell_other(c, "");
+    } else if (c->records_count == 0 && c->line > 0) {
+        tell_other(c, " (it has only blanks, line endings or zero bytes)");
     } else if (c->records_count == 0) {
         check_tell(c, ACH_RULE_ORDER, 0, "the file is empty");
     } else if (c->place != ACH_BEHIND) {

@@ -102,7 +102,7 @@ enum sg_err unit_add(struct apply *a, const struct settings *s, struct unit *u, 
 enum sg_err unit_move(struct apply *a, const struct transfer_row *row, enum transfer_state from,
                       enum transfer_state to)
 {
-    struct unit u;
+    struct unit u = {.seq = 0};
 
     if (row->unit == 0) {
         return SG_OK;

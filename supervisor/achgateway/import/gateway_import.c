@@ -86,7 +86,7 @@ static void put_inbound(struct bytes *out, const struct yaml_node *odfi, const s
     const struct yaml_node *names = gateway_get(odfi, "ShardNames");
     bool is_fetched = names != NULL && gateway_is_same(gateway_text(odfi, "ShardNames"), shard);
     const char *head = "    inbound:\n";
-    for (size_t i = 0; i < gateway_count(names); i++) {
+    for (size_t i = 0; names != NULL && i < gateway_count(names); i++) {
         is_fetched = is_fetched || gateway_is_same(names->items[i]->text, shard);
     }
     for (size_t i = 0; is_fetched && i < count; i++) {
