@@ -91,6 +91,7 @@ def test_each_payment_has_its_outcome():
         same([told["transfers"][0][key] for key in ("file", "trace")], [f"ACH-{A}-20261130-SD1-A.ach", "0000077"], "where")
         said = build(c, payments[:3]).stderr
         check("payments left out of the files: 2;" in said, "people hear of those that are left out")
+        said = build(c, payments, status=1).stderr
         check(": payment refused: " in said, "a refusal has its reason on standard error: " + said)
         check("other_shard" in build(c, payments[:3], more=("--out", "out")).stdout, "and see them beside the files")
         twice = json.loads(build(c, [payments[0]] * 2, more=("-o", "json")).stdout)

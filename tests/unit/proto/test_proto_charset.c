@@ -56,7 +56,8 @@ static void test_edges(void **state)
     assert_plain(span_str("\xef\xbb\xbfid\r\n\x1a\r\n"), "id\r\n");
     assert_plain(span_of("\xff\xfeg\0\x1a", 5), "g");
     assert_plain(span_of("\xff\xfe\x3d\xd8g\0h", 7), "\xef\xbf\xbdg\xef\xbf\xbd"); /* Two halves. */
-    assert_plain(span_str("\xf1\xf0\xf1\xad\x5f\xbd\x15"), "101[^]\n");            /* Code page 1047. */
+    assert_plain(span_str("\xf1\xf0\xf1\x40\xf0\xf9\xf1\xf0\xf0\xf0\xf0\xf1\xf9\x40\xf0\xf2\xad\x5f\xbd\x15"),
+                 "101 091000019 02[^]\n"); /* Code page 1047. */
 }
 
 static void test_other_text_is_not_taken_for_ebcdic(void **state)

@@ -307,6 +307,8 @@ static void test_cancelled_before_it_arrives(void **state)
     (void)state;
     (void)world_elect(w);
     assert_int_equal(world_apply(w, &c), SG_OK);
+    world_run(w, MINUTE_MS); /* An event may be sent again until its delivery is committed. */
+    assert_string_equal(p.heard, "cancelled f2 customer-7");
     world_kill(w->current);
     (void)world_elect(w);
     submit(w);

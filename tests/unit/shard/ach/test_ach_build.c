@@ -252,14 +252,13 @@ static void test_crlf(void **state)
     bytes_release(&crlf);
 }
 
-/* As some banks want their files: the same records, put otherwise. */
 /* The batches that a seal records of this file are those of the plain file. */
 static void assert_same_batches(const struct bytes *file, const struct bytes *plain)
 {
     struct arena a = ARENA_INIT;
-    struct span wanted = fingerprint_batches(span_bytes(plain), NULL, &a);
+    struct span wanted = fingerprint_batches(span_bytes(plain), UINT32_MAX, NULL, &a);
     assert_int_equal(wanted.n, 3 * SEAL_BATCH_SIZE);
-    assert_true(span_eq(fingerprint_batches(span_bytes(file), NULL, &a), wanted));
+    assert_true(span_eq(fingerprint_batches(span_bytes(file), UINT32_MAX, NULL, &a), wanted));
     arena_release(&a);
 }
 

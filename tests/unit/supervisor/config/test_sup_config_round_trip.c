@@ -183,6 +183,7 @@ static void draw_endpoint(struct draw *d, struct endpoint_settings *e)
     draw_rows(d, endpoint_settings_keys, ~0u, e);
     draw_confirmation(d, e);
     e->temp_suffix = e->temp_suffix.n > 0 ? span_str(".tmp") : SPAN_NONE;
+    e->write_only = e->write_only && e->rename == RENAME_NONE;
     for (size_t i = 0; i < e->gpg.encrypt_to_count; i++) {
         e->gpg.encrypt_to[i] = fingerprint(d);
     }
