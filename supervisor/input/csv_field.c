@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "shard/ach/rules/validate.h"
 #include "supervisor/input/csv_text.h"
 
 #define DIGITS "0123456789"
@@ -56,8 +57,11 @@ static const char *account_fault(const char *text, unsigned *notes)
     if (strpbrk(text, DIGITS) == NULL) {
         return "has no digits. Enter the account number";
     }
-    if (strpbrk(text, ".,$/'\"=") != NULL) {
+    if (strpbrk(text, ".,$/'\"=%:()+") != NULL || text[0] == '-' || csv_value_is_like_date(span_str(text))) {
         return "is formatted as a number, a date or a formula. " AS_TEXT;
+    }
+    if (strspn(text, "0") == n) {
+        return "is zero, which a formula shows for an empty cell. Enter the account number";
     }
     if (n > SPREADSHEET_DIGITS && strspn(text, DIGITS) == n && text[0] != '0' &&
         strspn(text + SPREADSHEET_DIGITS, "0") == n - SPREADSHEET_DIGITS) {
@@ -89,14 +93,13 @@ static const char *read_text(const struct transfer_field_info *f, char *text, st
 static const char *read_aba(const char *text, struct arena *a, struct aba *out, unsigned *notes)
 {
     const char *why = "";
-    bool is_short = strlen(text) == ABA_DIGITS - 1 && strspn(text, DIGITS) == ABA_DIGITS - 1;
 
-    if (aba_parse(span_str(is_short ? arena_printf(a, "0%s", text) : text), out, &why) != SG_OK) {
-        return is_short ? "has eight digits, and a leading zero does not make it valid. Enter all nine"
-                        : arena_printf(a, "is invalid: %s", why);
+    if (strlen(text) == ABA_DIGITS - 1 && strspn(text, DIGITS) == ABA_DIGITS - 1) {
+        why = csv_value_short_aba(span_str(text), out);
+        *notes |= why == NULL ? CSV_NOTE_ZERO : 0;
+        return why;
     }
-    *notes |= is_short ? CSV_NOTE_ZERO : 0;
-    return NULL;
+    return aba_parse(span_str(text), out, &why) == SG_OK ? NULL : arena_printf(a, "is invalid: %s", why);
 }
 
 static const char *read_choice(const struct transfer_field_info *f, struct span cell, struct arena *a,
@@ -148,6 +151,9 @@ const char *csv_field_read(const struct transfer_field_info *f, struct span cell
         csv_text_is_among(cell, "#N/A #REF! #VALUE! #NAME? #DIV/0! #NUM! #NULL! #SPILL!")) {
         return "is a spreadsheet's error value. Correct the cell, and save the file again";
     }
+    if (csv_text_is_among(cell, "\" '' \xe2\x80\x9c \xe2\x80\x9d \xe3\x80\x83")) {
+        return "is a ditto mark. Write the value in full";
+    }
     if (is_scientific(text)) {
         return "is in scientific notation, so digits may be lost. " AS_TEXT;
     }
@@ -180,4 +186,22 @@ const char *csv_field_read(const struct transfer_field_info *f, struct span cell
     }
     check_failed(__FILE__, __LINE__,
                  "a field without a CSV form has a column. This is a bug; please report it");
+}
+
+bool csv_field_read_code(struct span cell, struct transfer *t)
+{
+    unsigned code =
+        cell.n == 2 && csv_text_digits(cell) == 2 ? (cell.p[0] - (unsigned)'0') * 10 + cell.p[1] - '0' : 0;
+    struct transfer meant = *t;
+
+    for (unsigned i = 0; code != 0 && i < ACCOUNT_TYPES * SIDES * 2; i++) {
+        meant.account_type = (enum account_type)(i / 2 / SIDES);
+        meant.side = (enum side)(i / 2 % SIDES);
+        meant.prenote = i % 2 != 0;
+        if (ach_transaction_code(&meant) == code) {
+            *t = meant;
+            return true;
+        }
+    }
+    return false;
 }

@@ -22,6 +22,9 @@ bool csv_field_is_input(const struct transfer_field_info *f);
 const char *csv_field_read(const struct transfer_field_info *f, struct span cell,
                            const struct csv_style *style, struct arena *a, struct transfer *t,
                            unsigned *notes);
+/* Set side, account_type and prenote from a NACHA transaction code such as 22. t has its other fields already. Return false,
+ * and leave t as it is, if such a payment cannot have this code. */
+MUST_USE bool csv_field_read_code(struct span cell, struct transfer *t);
 /* Return the sentence for one note. */
 const char *csv_note_text(enum csv_note note);
 

@@ -7,7 +7,9 @@
 #include "proto/transfer_check.h"
 #include "supervisor/input/csv_ids.h"
 #include "supervisor/input/csv_rows.h"
+#include "supervisor/input/csv_shape.h"
 #include "supervisor/input/csv_text.h"
+#include "supervisor/input/csv_unused.h"
 #include "supervisor/input/json_split.h"
 #include "supervisor/verbs/views/view.h"
 
@@ -25,7 +27,10 @@ struct reading {
     struct arena *arena;
     char *why;
     struct csv_rows rows;
-    struct sums at_total; /* The file's sums at the last total row. */
+    struct sums at_total;               /* The file's sums at the last total row. */
+    size_t count_at_total;              /* And its number of payments. */
+    enum csv_label label, label_before; /* Of this row, and of the last payment. */
+    struct csv_unused unused;
     bool has_bad_rows;
     size_t skipped_count;
     json_t *ids; /* The row of each id so far. */
@@ -44,15 +49,6 @@ static struct span cell_of(const struct reading *r, enum transfer_field field)
     return csv_rows_cell(&r->rows, r->layout->column[field]);
 }
 
-static size_t digits_in(struct span cell)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < cell.n; i++) {
-        count += isdigit(cell.p[i]) != 0;
-    }
-    return count;
-}
-
 /* --- Rows that are not payments ------------------------------------------------------------- */
 
 static enum sg_err skip(struct reading *r)
@@ -68,17 +64,28 @@ static enum sg_err skip(struct reading *r)
     return SG_OK;
 }
 
+static enum sg_err read_remark(struct reading *r)
+{
+    size_t column = csv_shape_unsplit_payment(r->layout, &r->rows);
+
+    return column == CSV_NO_COLUMN ? skip(r)
+                                   : fail_at(r, column,
+                                             "the cell seems to hold a whole payment. Remove the quotes "
+                                             "around the row and separate its "
+                                             "cells as in the header, or delete the row");
+}
+
 /* Sorting a sheet together with its header puts payments above it. */
 static enum sg_err read_title(struct reading *r)
 {
     struct span rdfi = cell_of(r, FIELD_RDFI);
 
-    if (rdfi.n >= ABA_TEXT_SIZE - 2 && digits_in(rdfi) == rdfi.n &&
-        digits_in(cell_of(r, FIELD_ACCOUNT)) > 0 && digits_in(cell_of(r, FIELD_AMOUNT)) > 0) {
+    if (rdfi.n >= ABA_TEXT_SIZE - 2 && csv_text_digits(rdfi) == rdfi.n &&
+        csv_text_digits(cell_of(r, FIELD_ACCOUNT)) > 0 && csv_text_digits(cell_of(r, FIELD_AMOUNT)) > 0) {
         return fail_at(r, r->layout->column[FIELD_RDFI],
                        "this looks like a payment, but it is above the header. Move the header to the top");
     }
-    return skip(r);
+    return read_remark(r);
 }
 
 static bool repeats_header(const struct reading *r)
@@ -92,25 +99,21 @@ static bool repeats_header(const struct reading *r)
     return true;
 }
 
+/* "Total Wine" with the amount of the one payment above it is more likely a payee without a bank than a subtotal. */
 static bool has_total_label(const struct reading *r)
 {
-    for (size_t i = 0; i < r->rows.count; i++) {
-        struct span cell = r->rows.cells[i];
-        for (size_t from = 0, to = 0; from < cell.n; from = ++to) {
-            while (to < cell.n && isalpha(cell.p[to])) {
-                to++;
-            }
-            if (csv_text_is_among(span_of(cell.p + from, to - from), "total totals subtotal sum")) {
-                return true;
-            }
-        }
-    }
-    return false;
+    struct span name = cell_of(r, FIELD_NAME);
+    struct span word;
+    bool is_like_payee = r->label == CSV_LABEL_POSSIBLE && r->list->count - r->count_at_total == 1 &&
+                         csv_text_next_word(&name, &word) && csv_text_is_among(word, "total") &&
+                         csv_text_next_word(&name, &word) && !csv_text_is_among(word, "for");
+
+    return r->label != CSV_LABEL_NONE && !is_like_payee;
 }
 
 static bool is_total(const struct reading *r)
 {
-    size_t digits = digits_in(cell_of(r, FIELD_RDFI)) + digits_in(cell_of(r, FIELD_ACCOUNT));
+    size_t digits = csv_text_digits(cell_of(r, FIELD_RDFI)) + csv_text_digits(cell_of(r, FIELD_ACCOUNT));
     bool has_amount = cell_of(r, FIELD_AMOUNT).n > 0;
     bool has_accounts = r->layout->column[FIELD_ACCOUNT] != CSV_NO_COLUMN;
 
@@ -139,6 +142,7 @@ static enum sg_err read_total(struct reading *r)
         csv_value_amount(cell_of(r, FIELD_AMOUNT), unit, style->may_have_decimal_comma, &total);
 
     r->at_total = all;
+    r->count_at_total = r->list->count;
     if (fault != NULL) {
         return fail_at(r, column, arena_printf(r->arena, "the total %s", fault));
     }
@@ -164,12 +168,13 @@ static bool is_remark(const struct reading *r)
     for (size_t i = 0; i < r->rows.count; i++) {
         struct span cell = r->rows.cells[i];
         bool is_bank_data = i == r->layout->column[FIELD_RDFI] || i == r->layout->column[FIELD_ACCOUNT];
-        has_number |= is_bank_data && cell.n > 0 && digits_in(cell) == cell.n;
+        has_number |= is_bank_data && cell.n > 0 && csv_text_digits(cell) == cell.n;
     }
     if (r->rows.count == 1 && (first.p[0] == '#' || !has_number)) {
         return !is_cut_off || memchr(first.p, ' ', first.n) != NULL;
     }
-    return !has_number && (r->rows.filled_count == 1 || (r->rows.filled_count == 2 && has_total_label(r)));
+    return !has_number &&
+           (r->rows.filled_count == 1 || (r->rows.filled_count == 2 && r->label != CSV_LABEL_NONE));
 }
 
 /* --- Payments ------------------------------------------------------------------------------- */
@@ -179,19 +184,13 @@ static enum sg_err check_width(struct reading *r)
 {
     const struct csv_layout *l = r->layout;
     const struct csv_rows *row = &r->rows;
-    size_t amount = l->column[FIELD_AMOUNT];
+    size_t split = csv_shape_split_number(l, row);
 
-    if (amount != CSV_NO_COLUMN && l->delimiter == ',' &&
-        (row->count > l->headers_count || (amount + 1 < l->headers_count && l->headers[amount + 1].n == 0))) {
-        struct span next = csv_rows_cell(row, amount + 1);
-        struct span cell = cell_of(r, FIELD_AMOUNT);
-        bool has_cents = next.n == strlen("234.50") && next.p[3] == '.';
-        if (cell.n > 0 && memchr(cell.p, '.', cell.n) == NULL && next.n > 0 && (next.n <= 3 || has_cents) &&
-            digits_in(next) + has_cents == next.n) {
-            return fail_at(
-                r, amount,
-                "the amount seems to be split at a comma. Put it in double quotes, or remove the comma");
-        }
+    if (split != CSV_NO_COLUMN) {
+        return fail_at(
+            r, split,
+            "the amount seems to be split at a comma. Put it in double quotes or remove the comma, "
+            "and write it with two decimal places");
     }
     for (size_t i = l->headers_count; i < row->count; i++) {
         if (row->cells[i].n > 0) {
@@ -201,9 +200,8 @@ static enum sg_err check_width(struct reading *r)
                 "quotes, or give this column a header");
         }
     }
-    for (size_t i = 0; i < transfer_fields_count; i++) {
-        size_t column = l->column[transfer_fields[i].field];
-        if (column != CSV_NO_COLUMN && column >= row->count) {
+    for (size_t i = row->count; i < l->headers_count; i++) {
+        if (csv_layout_uses(l, i)) {
             return fail_at(r, row->count,
                            "the row has fewer cells than the header. Check that the file is complete, and "
                            "save it again");
@@ -229,6 +227,73 @@ static enum sg_err read_fields(struct reading *r, struct transfer *t, struct rej
         }
     }
     return SG_OK;
+}
+
+/* The code takes the place of defaults, but must agree with the row's own cells. */
+static enum sg_err read_code(struct reading *r, struct transfer *t)
+{
+    size_t column = r->layout->code_column;
+    struct span cell = csv_rows_cell(&r->rows, column);
+    const struct transfer before = *t;
+
+    if (cell.n == 0) {
+        return SG_OK;
+    }
+    if (!csv_field_read_code(cell, t)) {
+        return fail_at(
+            r, column,
+            "this is not a transaction code for this payment, such as 22 or 27 (checking credit or debit) "
+            "or 32 or 37 (savings). Correct it, or ignore the column with --columns " CSV_IGNORE "=HEADER");
+    }
+    if ((cell_of(r, FIELD_SIDE).n > 0 && t->side != before.side) ||
+        (cell_of(r, FIELD_ACCOUNT_TYPE).n > 0 && t->account_type != before.account_type) ||
+        (t->prenote != before.prenote && (before.prenote || cell_of(r, FIELD_PRENOTE).n > 0))) {
+        return fail_at(
+            r, column,
+            "the transaction code contradicts the row's side, account_type or prenote. Correct one of them");
+    }
+    return SG_OK;
+}
+
+/* Filling a column down to the end of a sheet gives its total row the last payment's bank and account. */
+static bool is_filled_total(const struct reading *r, const struct transfer *t)
+{
+    size_t above = r->list->count - 1;
+
+    if (above == 0 || r->label == CSV_LABEL_CERTAIN) {
+        return r->label == CSV_LABEL_CERTAIN;
+    }
+    const struct transfer *before = &r->list->items[above - 1].transfer;
+    bool is_debit = t->side == SIDE_DEBIT;
+    int64_t all = is_debit ? r->file->debit.n : r->file->credit.n;
+    int64_t part = all - (is_debit ? r->at_total.debit : r->at_total.credit);
+    bool is_same_account =
+        t->account.n > 0 && t->rdfi.n == before->rdfi.n && span_eq(t->account, before->account);
+    bool is_sum_of_rows = t->amount.n > before->amount.n && (t->amount.n == all || t->amount.n == part);
+
+    if (r->label == CSV_LABEL_POSSIBLE && r->label_before == CSV_LABEL_NONE) {
+        return is_same_account || is_sum_of_rows;
+    }
+    return is_same_account && is_sum_of_rows && (above > 2 || csv_text_trim(r->rows.rest).n == 0);
+}
+
+/* Refuse a valid payment if its row may not be meant as one, or as another one. */
+static enum sg_err check_meaning(struct reading *r, const struct transfer *t)
+{
+    struct span first = r->rows.cells[0];
+    size_t column = r->layout->column[FIELD_AMOUNT];
+
+    if (column != CSV_NO_COLUMN && is_filled_total(r, t)) {
+        return fail_at(
+            r, column,
+            "this looks like a total, but the row has an account. Delete the row. If it is a payment, "
+            "move it to the top and reword any cell that says only 'total'");
+    }
+    if (first.n > 1 && first.p[0] == '#' && !isdigit(first.p[1])) {
+        return fail_at(r, 0, "the row seems to be commented out. Delete it, or remove the # to pay it");
+    }
+    const char *fault = csv_unused_check(&r->unused, &r->rows, t, r->arena, &column);
+    return fault == NULL ? SG_OK : fail_at(r, column, fault);
 }
 
 /* A column named "routing number" is taken for the receiver's bank. It may be the sender's, beside a column that was not
@@ -316,10 +381,13 @@ static enum sg_err read_payment(struct reading *r)
     rejection_init(&errors);
     enum sg_err err = check_width(r);
     err = err == SG_OK ? read_fields(r, t, &errors, &notes) : err;
+    err = err == SG_OK && errors.code == REJECT_NONE ? read_code(r, t) : err;
     err = err == SG_OK ? check_rdfi_column(r, t) : err;
+    err = err == SG_OK && errors.code == REJECT_NONE ? check_meaning(r, t) : err;
     if (err != SG_OK) {
         return err;
     }
+    r->label_before = r->label;
     fit_name(r, t, &errors, &notes);
     check_payment(r, t, &errors);
     *bytes_extend(&r->file->notes, 1) = (uint8_t)notes;
@@ -340,14 +408,17 @@ static enum sg_err read_rows(struct reading *r)
 {
     enum sg_err err = SG_OK;
 
+    csv_unused_init(&r->unused, r->layout);
     csv_rows_init(&r->rows, r->layout->body, r->layout->delimiter);
     while (err == SG_OK && csv_rows_next(&r->rows)) {
         if (r->rows.filled_count == 0 || r->rows.number == r->layout->header_row) {
             continue;
         }
+        r->label = csv_shape_total_label(r->layout, &r->rows);
         err = r->rows.number < r->layout->header_row ? read_title(r)
               : is_total(r)                          ? read_total(r)
-              : repeats_header(r) || is_remark(r)    ? skip(r)
+              : repeats_header(r)                    ? skip(r)
+              : is_remark(r)                         ? read_remark(r)
                                                      : read_payment(r);
     }
     err = err == SG_OK && r->rows.fault != NULL ? fail_at(r, r->rows.count, r->rows.fault) : err;

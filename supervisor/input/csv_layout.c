@@ -10,7 +10,6 @@
 #include "supervisor/input/csv_rows.h"
 #include "supervisor/input/csv_text.h"
 
-#define KEY_SIZE_BYTES 64
 #define SHOWN_SIZE 40   /* Of a header in a message. */
 #define TYPO_SIZE 6     /* A shorter header is too easily near a field's name. */
 #define HEADER_FIELDS 2 /* A row that names fewer fields is not a header. */
@@ -19,10 +18,11 @@
     for (const struct transfer_field_info *(f) = transfer_fields; \
          (f) < transfer_fields + transfer_fields_count; (f)++)
 
-/* Headers that mean a field, besides its own name, as key_of() spells them. Gross pay is not what is paid, and a date
+/* Headers that mean a field, besides its own name, as csv_text_key() spells them. Gross pay is not what is paid, and a date
  * without a qualifier may be the day of the export. */
 #define DOLLAR_HEADERS "dollars amountdollars amountindollars dollaramount amountusd"
 #define CENT_HEADERS "cents amountcents amountincents"
+#define CODE_HEADERS "transactioncode trancode transcode txncode trxcode achcode achtransactioncode tc"
 static const char *const aliases[FIELD_END] = {
     [FIELD_ID] = "paymentid",
     [FIELD_SEC] = "seccode",
@@ -33,7 +33,7 @@ static const char *const aliases[FIELD_END] = {
         "routing routingno routingnum bankrouting bankroutingnumber aba abanumber rtn transitnumber",
     [FIELD_ACCOUNT] =
         "accountnumber accountno accountnum acct acctno acctnumber bankaccount bankaccountnumber",
-    [FIELD_AMOUNT] = "netpay netamount paymentamount depositamount " DOLLAR_HEADERS " " CENT_HEADERS,
+    [FIELD_AMOUNT] = ("netpay netamount paymentamount depositamount " DOLLAR_HEADERS " " CENT_HEADERS),
     [FIELD_NAME] = "employee employeename fullname payee payeename receiver receivername individualname",
     [FIELD_INDIVIDUAL_ID] = "employeeid employeeno employeenumber",
     [FIELD_EFFECTIVE_DATE] = "paydate paymentdate effectiveentrydate",
@@ -49,31 +49,15 @@ static bool PRINTF_LIKE(2, 3) fail(struct csv_layout *l, const char *fmt, ...)
     return false;
 }
 
-/* Spell a header in lower case, without spaces and punctuation. "Employee #" must differ from "Employee". */
-static struct span key_of(struct span header, char out[KEY_SIZE_BYTES])
-{
-    size_t n = 0;
-    for (size_t i = 0; i < header.n && n + 3 < KEY_SIZE_BYTES; i++) {
-        uint8_t c = header.p[i];
-        if (c >= 0x80 || isalnum(c)) {
-            out[n++] = (char)(c < 0x80 ? tolower(c) : c);
-        } else if (c == '#' && n > 0) {
-            out[n++] = 'n';
-            out[n++] = 'o';
-        }
-    }
-    out[n] = '\0';
-    return span_of(out, n);
-}
-
 static bool is_same_header(struct span a, struct span b)
 {
-    char a_key[KEY_SIZE_BYTES];
-    char b_key[KEY_SIZE_BYTES];
-    return span_eq(key_of(a, a_key), key_of(b, b_key)) && (a_key[0] != '\0' || (a.n > 0 && span_eq(a, b)));
+    char a_key[CSV_KEY_SIZE];
+    char b_key[CSV_KEY_SIZE];
+    return span_eq(csv_text_key(a, a_key), csv_text_key(b, b_key)) &&
+           (a_key[0] != '\0' || (a.n > 0 && span_eq(a, b)));
 }
 
-static const char *shown(struct span header, struct arena *a)
+const char *csv_layout_shown(struct span header, struct arena *a)
 {
     char *text = arena_cstr(a, span_of(header.p, header.n < SHOWN_SIZE ? header.n : SHOWN_SIZE));
     for (char *p = text; *p != '\0'; p++) {
@@ -86,7 +70,8 @@ static const char *column_text(const struct csv_layout *l, size_t column, struct
 {
     const char *letters = csv_rows_letters(column, a);
     bool has_header = column < l->headers_count && l->headers[column].n > 0;
-    return has_header ? arena_printf(a, "%s (%s)", letters, shown(l->headers[column], a)) : letters;
+    return has_header ? arena_printf(a, "%s (%s)", letters, csv_layout_shown(l->headers[column], a))
+                      : letters;
 }
 
 const char *csv_layout_place(const struct csv_layout *l, size_t row, size_t column, struct arena *a)
@@ -99,6 +84,16 @@ bool csv_layout_uses(const struct csv_layout *l, size_t column)
     FOR_EACH_FIELD(f)
     {
         if (l->column[f->field] == column) {
+            return true;
+        }
+    }
+    return column == l->code_column;
+}
+
+bool csv_layout_is_dismissed(const struct csv_layout *l, struct span header)
+{
+    for (size_t i = 0; i < l->dismissed_count; i++) {
+        if (is_same_header(header, l->dismissed[i])) {
             return true;
         }
     }
@@ -118,6 +113,15 @@ static bool read_pair(struct csv_layout *l, const char *option, struct span pair
                     option);
     }
     struct span name = csv_text_trim(span_of(pair.p, (size_t)(sign - pair.p)));
+    struct span value =
+        arena_dup(l->arena, csv_text_trim(span_of(sign + 1, (size_t)(pair.p + pair.n - sign) - 1)));
+    if (values == l->mapped && csv_text_is_among(name, CSV_IGNORE)) {
+        if (l->dismissed_count == CSV_COLUMNS_MAX) {
+            return fail(l, "%s: at most %d columns can be ignored", option, CSV_COLUMNS_MAX);
+        }
+        l->dismissed[l->dismissed_count++] = value;
+        return true;
+    }
     FOR_EACH_FIELD(f)
     {
         if (!csv_field_is_input(f) || !is_same_header(name, span_str(f->name))) {
@@ -127,13 +131,12 @@ static bool read_pair(struct csv_layout *l, const char *option, struct span pair
             return fail(l, "%s: %s is given twice", option, f->name);
         }
         is_given[f->field] = true;
-        values[f->field] =
-            arena_dup(l->arena, csv_text_trim(span_of(sign + 1, (size_t)(pair.p + pair.n - sign) - 1)));
+        values[f->field] = value;
         return true;
     }
     return fail(
         l, "%s: '%s' is not a field of a payment. Put the field before the '=', as in amount= or originator=",
-        option, shown(name, l->arena));
+        option, csv_layout_shown(name, l->arena));
 }
 
 static bool read_pairs(struct csv_layout *l, const char *option, struct span list, bool *is_given,
@@ -158,7 +161,8 @@ bool csv_layout_init(struct csv_layout *l, const struct csv_options *o, struct a
     bool has_default[FIELD_END] = {false};
     char aba[ABA_TEXT_SIZE];
 
-    *l = (struct csv_layout){.arena = a, .why = why};
+    *l = (struct csv_layout){.code_column = CSV_NO_COLUMN, .arena = a, .why = why};
+    l->dismissed = arena_array(a, CSV_COLUMNS_MAX, sizeof *l->dismissed);
     for (size_t i = 0; i < FIELD_END; i++) {
         l->column[i] = CSV_NO_COLUMN;
     }
@@ -188,8 +192,8 @@ bool csv_layout_init(struct csv_layout *l, const struct csv_options *o, struct a
 
 static enum transfer_field field_of(const struct csv_layout *l, struct span header)
 {
-    char text[KEY_SIZE_BYTES];
-    struct span key = key_of(header, text);
+    char text[CSV_KEY_SIZE];
+    struct span key = csv_text_key(header, text);
     enum transfer_field found = FIELD_NONE;
 
     for (size_t i = 0; header.n > 0 && i < transfer_fields_count; i++) {
@@ -206,7 +210,7 @@ static enum transfer_field field_of(const struct csv_layout *l, struct span head
             found = f->field;
         }
     }
-    return found;
+    return csv_layout_is_dismissed(l, header) ? FIELD_NONE : found;
 }
 
 /* Take the row that names the most fields, if it names more than *best. */
@@ -244,7 +248,7 @@ static bool find_header(struct csv_layout *l, struct span text)
     size_t quote = text.n > 0 && text.p[0] == '"';
     bool is_named = end != NULL && (size_t)(end - text.p) > quote + sep &&
                     strncasecmp((const char *)text.p + quote, "sep=", sep) == 0;
-    struct span delimiters = is_named ? span_of(text.p + quote + sep, 1) : span_str(",;\t|");
+    struct span delimiters = is_named ? span_of(text.p + quote + sep, 1) : span_str(CSV_DELIMITERS);
     int best = HEADER_FIELDS - 1;
 
     l->body = is_named ? span_of(end + 1, (size_t)(text.p + text.n - end) - 1) : text;
@@ -263,16 +267,17 @@ static bool find_header(struct csv_layout *l, struct span text)
 /* A misspelled header would otherwise be ignored, and its payments get the default or no value. */
 static bool ignore_column(struct csv_layout *l, size_t column)
 {
-    char key[KEY_SIZE_BYTES];
-    char name[KEY_SIZE_BYTES];
+    char key[CSV_KEY_SIZE];
+    char name[CSV_KEY_SIZE];
     const char *text = column_text(l, column, l->arena);
-    size_t size = key_of(l->headers[column], key).n;
+    size_t size = csv_text_key(l->headers[column], key).n;
 
     FOR_EACH_FIELD(f)
     {
-        (void)key_of(span_str(f->name), name);
-        if (size >= TYPO_SIZE && csv_field_is_input(f) && !l->is_mapped[f->field] &&
-            l->column[f->field] == CSV_NO_COLUMN && words_distance(key, name) == 1) {
+        (void)csv_text_key(span_str(f->name), name);
+        if (size >= TYPO_SIZE && !csv_layout_is_dismissed(l, l->headers[column]) && csv_field_is_input(f) &&
+            !l->is_mapped[f->field] && l->column[f->field] == CSV_NO_COLUMN &&
+            words_distance(key, name) == 1) {
             return fail(l,
                         "row %zu, column %s: did you mean %s? Correct the header, or ignore the column with "
                         "--columns %s=",
@@ -280,6 +285,26 @@ static bool ignore_column(struct csv_layout *l, size_t column)
         }
     }
     l->ignored = l->ignored == NULL ? text : arena_printf(l->arena, "%s, %s", l->ignored, text);
+    return true;
+}
+
+/* Take a column that gives no field for the transaction code, or ignore it. */
+static bool assign_other(struct csv_layout *l, size_t column)
+{
+    char key[CSV_KEY_SIZE];
+
+    if (!csv_text_is_among(csv_text_key(l->headers[column], key), CODE_HEADERS) ||
+        csv_layout_is_dismissed(l, l->headers[column])) {
+        return ignore_column(l, column);
+    }
+    if (l->code_column != CSV_NO_COLUMN) {
+        return fail(l,
+                    "row %zu: columns %s and %s could both be the transaction code. Ignore one with "
+                    "--columns " CSV_IGNORE "=HEADER",
+                    l->header_row, column_text(l, l->code_column, l->arena),
+                    column_text(l, column, l->arena));
+    }
+    l->code_column = column;
     return true;
 }
 
@@ -310,7 +335,7 @@ static bool assign_columns(struct csv_layout *l)
         l->column[fields[i]] = fields[i] == FIELD_NONE ? CSV_NO_COLUMN : i;
     }
     for (size_t i = 0; i < l->headers_count; i++) {
-        if (fields[i] == FIELD_NONE && l->headers[i].n > 0 && !ignore_column(l, i)) {
+        if (fields[i] == FIELD_NONE && l->headers[i].n > 0 && !assign_other(l, i)) {
             return false;
         }
     }
@@ -319,7 +344,8 @@ static bool assign_columns(struct csv_layout *l)
 
 static bool has_value(const struct csv_layout *l, enum transfer_field field)
 {
-    return l->column[field] != CSV_NO_COLUMN || l->defaults[field].n > 0;
+    return l->column[field] != CSV_NO_COLUMN || l->defaults[field].n > 0 ||
+           (l->code_column != CSV_NO_COLUMN && (field == FIELD_SIDE || field == FIELD_ACCOUNT_TYPE));
 }
 
 static bool check_required(struct csv_layout *l)
@@ -332,7 +358,7 @@ static bool check_required(struct csv_layout *l)
     {
         if (l->mapped[f->field].n > 0 && l->column[f->field] == CSV_NO_COLUMN) {
             return fail(l, "row %zu: no column has the header '%s', which --columns gives for %s",
-                        l->header_row, shown(l->mapped[f->field], l->arena), f->name);
+                        l->header_row, csv_layout_shown(l->mapped[f->field], l->arena), f->name);
         }
         if ((f->flags & FIELD_REQUIRED) != 0 && f->field != FIELD_ID && !has_value(l, f->field) &&
             (!has_original || f->field == FIELD_ROUTING_NUMBER)) {
@@ -352,10 +378,10 @@ static bool check_required(struct csv_layout *l)
 
 static bool take_unit(struct csv_layout *l)
 {
-    char text[KEY_SIZE_BYTES];
+    char text[CSV_KEY_SIZE];
     size_t column = l->column[FIELD_AMOUNT];
     struct span header = column == CSV_NO_COLUMN ? SPAN_NONE : l->headers[column];
-    struct span key = key_of(header, text);
+    struct span key = csv_text_key(header, text);
     bool has_sign = header.n > 0 && memchr(header.p, '$', header.n) != NULL;
     enum csv_unit unit = csv_text_is_among(key, CENT_HEADERS)                 ? CSV_UNIT_CENTS
                          : csv_text_is_among(key, DOLLAR_HEADERS) || has_sign ? CSV_UNIT_DOLLARS

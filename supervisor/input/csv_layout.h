@@ -8,6 +8,8 @@
 
 #define CSV_WHY_SIZE 640
 #define CSV_NO_COLUMN SIZE_MAX
+#define CSV_IGNORE \
+    "ignore" /* In csv_options.columns, this takes the place of a field, any number of times. */
 
 /* What the sender says about a file, as typed. An empty text is an option that was not given. */
 struct csv_options {
@@ -34,13 +36,16 @@ struct csv_layout {
     struct span *headers; /* As written. */
     size_t headers_count;
     size_t column[FIELD_END];        /* Of each field, from 0, or CSV_NO_COLUMN. */
+    size_t code_column;              /* Of the NACHA transaction code, or CSV_NO_COLUMN. */
     struct span defaults[FIELD_END]; /* For rows that have no value. */
     struct csv_style style;
-    bool is_rdfi_assumed; /* Its column has the header of routing_number. */
-    const char *ignored;  /* The columns that give no field, as a list for people, or NULL. */
+    bool is_rdfi_assumed;      /* Its column has the header of routing_number. */
+    const char *ignored;       /* The columns that give no field, as a list for people, or NULL. */
+    bool is_mapped[FIELD_END]; /* The sender has named the field's column, or said that it has none. */
 
     /* Private. */
-    bool is_mapped[FIELD_END];
+    struct span *dismissed; /* The headers to ignore. */
+    size_t dismissed_count;
     struct span mapped[FIELD_END];
     struct arena *arena;
     char *why;
@@ -55,6 +60,10 @@ MUST_USE bool csv_layout_init(struct csv_layout *l, const struct csv_options *o,
 MUST_USE bool csv_layout_find(struct csv_layout *l, struct span text);
 /* Return true if this column gives a field. */
 bool csv_layout_uses(const struct csv_layout *l, size_t column);
+/* Return true if the sender has said to ignore the columns with this header. */
+bool csv_layout_is_dismissed(const struct csv_layout *l, struct span header);
+/* Return a header for messages, printable and not too long, in the arena. */
+const char *csv_layout_shown(struct span header, struct arena *a);
 /* Return a place for messages, such as "row 5, column D (Account)", in the arena. */
 const char *csv_layout_place(const struct csv_layout *l, size_t row, size_t column, struct arena *a);
 

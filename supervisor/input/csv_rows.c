@@ -5,8 +5,10 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/input/csv_text.h"
+#include "supervisor/input/csv_value.h"
 
 #define LETTERS 26
+#define ROW_CELLS 4 /* Fewer parts of a cell are more likely an address than a row. */
 #define BUFFER_STEP_BYTES 4096
 
 CHECK_STATIC(CSV_COLUMNS_MAX <= LETTERS * LETTERS, "two letters name every column");
@@ -22,11 +24,37 @@ static struct span without_text_marks(struct span cell)
     return is_marked ? span_of(cell.p + 1, cell.n - 1) : cell;
 }
 
+/* Two stray quotes, such as ditto marks, can turn the rows between them into one cell, whose payments would be lost. The
+ * cell is not trimmed yet. */
+static void watch_for_rows(struct csv_rows *r, struct span cell)
+{
+    const char separators[] = {(char)r->delimiter, '\n', '\0'};
+    size_t cells = 1;
+    bool has_aba = false;
+
+    if (cell.n == 0 || memchr(cell.p, '\n', cell.n) == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < cell.n; i++) {
+        cells += cell.p[i] == r->delimiter;
+    }
+    bool is_ditto = cell.p[0] == '\n' || cell.p[0] == r->delimiter;
+    for (struct span part; csv_text_next_part(&cell, separators, &part);) {
+        has_aba |= csv_value_is_like_aba(part);
+    }
+    cells = cells > 1 && (is_ditto || has_aba) ? SIZE_MAX : cells;
+    if (cells >= ROW_CELLS && cells > r->suspect_cells) {
+        r->suspect_column = r->count;
+        r->suspect_cells = cells;
+    }
+}
+
 static void on_cell(void *text, size_t size, void *impl)
 {
     struct csv_rows *r = impl;
     struct span cell = without_text_marks(csv_text_trim(span_of(text, size)));
 
+    watch_for_rows(r, span_of(text, size));
     if (r->count < CSV_COLUMNS_MAX) {
         r->cells[r->count++] = arena_dup(&r->arena, cell);
         r->filled_count += cell.n > 0;
@@ -59,7 +87,7 @@ static size_t parse_row(struct csv_rows *r, bool is_strict)
     csv_set_realloc_func(&p, mem_realloc);
     csv_set_free_func(&p, mem_free);
     arena_reset(&r->arena);
-    r->count = r->filled_count = 0;
+    r->count = r->filled_count = r->suspect_cells = 0;
     r->is_complete = false;
     while (goes_on && !r->is_complete && at < r->rest.n) {
         const uint8_t *line = r->rest.p + at;
@@ -72,21 +100,6 @@ static size_t parse_row(struct csv_rows *r, bool is_strict)
     }
     csv_free(&p);
     return at;
-}
-
-/* Two stray quotes can turn the rows between them into one cell, whose payments would be lost. */
-static bool has_rows_in_cell(const struct csv_rows *r, size_t column)
-{
-    struct span cell = r->cells[column];
-    size_t delimiters = 0;
-
-    if (cell.n == 0 || memchr(cell.p, '\n', cell.n) == NULL) {
-        return false;
-    }
-    for (size_t i = 0; i < cell.n; i++) {
-        delimiters += cell.p[i] == r->delimiter;
-    }
-    return delimiters >= 3 && delimiters + 1 >= r->count;
 }
 
 void csv_rows_init(struct csv_rows *r, struct span text, uint8_t delimiter)
@@ -107,12 +120,10 @@ bool csv_rows_next(struct csv_rows *r)
     if (!r->is_complete) {
         r->fault = "the cell opens a quote (\") and does not close it at its end. Correct the quotes";
     }
-    for (size_t i = 0; r->fault == NULL && i < r->count; i++) {
-        if (has_rows_in_cell(r, i)) {
-            r->count = i;
-            r->fault =
-                "the quoted cell seems to contain the next rows. Remove its stray quote (\") or line break";
-        }
+    if (r->fault == NULL && r->suspect_cells > 0 && r->suspect_cells >= r->count) {
+        r->count = r->suspect_column;
+        r->fault = "the quoted cell seems to contain the next rows. Remove its stray quote or ditto mark "
+                   "(\"), or its line break";
     }
     r->rest = span_of(r->rest.p + size, r->rest.n - size);
     return r->fault == NULL;

@@ -20,6 +20,10 @@ struct csv_rows {
     uint8_t delimiter;
     struct arena arena;
     bool is_complete;
+    /* Of the cells with a line break, the one that most likely holds other rows. */
+    size_t suspect_column;
+    size_t
+        suspect_cells; /* How many cells it would make: 0 if there is none, SIZE_MAX if there is no doubt. */
 };
 
 /* text is borrowed, and its lines end with "\n". */

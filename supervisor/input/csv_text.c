@@ -1,11 +1,13 @@
 #include "supervisor/input/csv_text.h"
 
+#include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
 #include "proto/base/charset.h"
 
 #define INVALID 0xfffdu
+#define PART_SIZE 4 /* A shorter word is too easily part of another. */
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 static bool starts_with(struct span text, const char *bytes, size_t size)
@@ -18,12 +20,17 @@ bool csv_text_is_workbook(struct span file)
     return starts_with(file, "PK\x03\x04", 4) || starts_with(file, "\xd0\xcf\x11\xe0", 4);
 }
 
+static bool is_blank(uint8_t c)
+{
+    return c == ' ' || c == '\t' || c == '\n';
+}
+
 struct span csv_text_trim(struct span text)
 {
-    while (text.n > 0 && memchr(" \t\n", text.p[0], 3) != NULL) {
+    while (text.n > 0 && is_blank(text.p[0])) {
         text = span_of(text.p + 1, text.n - 1);
     }
-    while (text.n > 0 && memchr(" \t\n", text.p[text.n - 1], 3) != NULL) {
+    while (text.n > 0 && is_blank(text.p[text.n - 1])) {
         text.n--;
     }
     return text;
@@ -39,6 +46,86 @@ bool csv_text_is_among(struct span text, const char *words)
         words += n + (words[n] == ' ');
     }
     return false;
+}
+
+bool csv_text_mentions(struct span text, const char *words)
+{
+    char key[CSV_KEY_SIZE];
+    size_t size = csv_text_key(text, key).n;
+    struct span list = span_str(words);
+
+    for (struct span word; csv_text_next_word(&list, &word);) {
+        for (size_t at = 0; word.n >= PART_SIZE && at + word.n <= size; at++) {
+            if (memcmp(key + at, word.p, word.n) == 0) {
+                return true;
+            }
+        }
+    }
+    for (struct span word; csv_text_next_word(&text, &word);) {
+        if (csv_text_is_among(word, words)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct span csv_text_key(struct span text, char out[CSV_KEY_SIZE])
+{
+    size_t n = 0;
+    for (size_t i = 0; i < text.n && n + 3 < CSV_KEY_SIZE; i++) {
+        uint8_t c = text.p[i];
+        if (c >= 0x80 || isalnum(c)) {
+            out[n++] = (char)(c < 0x80 ? tolower(c) : c);
+        } else if (c == '#' && n > 0) {
+            out[n++] = 'n';
+            out[n++] = 'o';
+        }
+    }
+    out[n] = '\0';
+    return span_of(out, n);
+}
+
+size_t csv_text_digits(struct span text)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < text.n; i++) {
+        count += isdigit(text.p[i]) != 0;
+    }
+    return count;
+}
+
+bool csv_text_next_word(struct span *rest, struct span *word)
+{
+    size_t from = 0;
+    while (from < rest->n && !isalpha(rest->p[from])) {
+        from++;
+    }
+    size_t to = from;
+    while (to < rest->n && isalpha(rest->p[to])) {
+        to++;
+    }
+    if (to == from) {
+        return false;
+    }
+    *word = span_of(rest->p + from, to - from);
+    *rest = span_of(rest->p + to, rest->n - to);
+    return true;
+}
+
+bool csv_text_next_part(struct span *rest, const char *separators, struct span *part)
+{
+    size_t n = 0;
+
+    if (rest->n == 0) {
+        return false;
+    }
+    while (n < rest->n && strchr(separators, rest->p[n]) == NULL) {
+        n++;
+    }
+    *part = csv_text_trim(span_of(rest->p, n));
+    n += n < rest->n;
+    *rest = span_of(rest->p + n, rest->n - n);
+    return true;
 }
 
 /* --- Encodings ------------------------------------------------------------------------------ */

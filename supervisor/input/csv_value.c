@@ -11,6 +11,8 @@
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define WHOLE_DIGITS 15 /* More than any entry has, and few enough to add up. */
 #define MONTHS 12
+#define DISTRICTS 12
+#define THRIFT_OFFSET 20 /* Added to the district in the routing number of a thrift institution. */
 
 const char csv_needs_unit[] =
     "could be dollars or cents. Say which with --unit dollars or --unit cents, or name "
@@ -187,4 +189,74 @@ const char *csv_value_date(struct span cell, enum csv_date_order order, struct d
     }
     (void)snprintf(text, sizeof text, "%04d-%02d-%02d", c.year, c.month, c.day);
     return day_parse(span_str(text), out) == SG_OK ? NULL : not_a_date;
+}
+
+bool csv_value_is_like_date(struct span cell)
+{
+    char text[VALUE_SIZE];
+    const char *rest = span_cstr(cell, text, sizeof text);
+    struct date_part p[2];
+    struct day day;
+
+    if (strpbrk(text, "- ") == NULL) {
+        return false;
+    }
+    if (read_part(&rest, &p[0]) && strspn(rest, "- ") > 0 && read_part(&rest, &p[1]) &&
+        (p[0].digits == 0) != (p[1].digits == 0)) {
+        return true;
+    }
+    /* Account numbers have hyphens too, so a date in digits needs a year of this century. */
+    size_t size = strlen(text);
+    bool has_year = (p[0].digits == 4 && strncmp(text, "20", 2) == 0) ||
+                    (size > strlen("-YYYY") && strncmp(text + size - strlen("-YYYY"), "-20", 3) == 0);
+    return has_year && (csv_value_date(cell, CSV_ORDER_MDY, &day) == NULL ||
+                        csv_value_date(cell, CSV_ORDER_DMY, &day) == NULL);
+}
+
+/* --- Routing numbers ------------------------------------------------------------------------ */
+
+/* A routing number begins with its Federal Reserve district and office. Return true if banks use these three digits. */
+static bool is_prefix_in_use(const char *digits)
+{
+    static const char *const offices[DISTRICTS] = {"1",     "12678", "16",  "1234",  "1234567", "1234567",
+                                                   "12345", "12346", "126", "12347", "12346",   "12345"};
+    int district = (digits[0] - '0') * 10 + (digits[1] - '0');
+
+    district -= district > THRIFT_OFFSET ? THRIFT_OFFSET : 0;
+    return district >= 1 && district <= DISTRICTS && strchr(offices[district - 1], digits[2]) != NULL;
+}
+
+static bool parse_with_zero(struct span digits, char text[ABA_TEXT_SIZE], struct aba *out)
+{
+    text[0] = '0';
+    (void)span_cstr(digits, text + 1, ABA_TEXT_SIZE - 1);
+    return aba_parse(span_str(text), out, NULL) == SG_OK;
+}
+
+const char *csv_value_short_aba(struct span digits, struct aba *out)
+{
+    char text[ABA_TEXT_SIZE];
+    struct aba restored;
+
+    CHECK(digits.n == ABA_TEXT_SIZE - 2);
+    if (!parse_with_zero(digits, text, &restored)) {
+        return "has eight digits, and a leading zero does not make it valid. Enter all nine";
+    }
+    if (!is_prefix_in_use(text) || is_prefix_in_use(text + 1)) {
+        return "has eight digits, and may lack either its leading zero or its check digit. Format the column "
+               "as "
+               "text, and enter all nine";
+    }
+    *out = restored;
+    return NULL;
+}
+
+bool csv_value_is_like_aba(struct span text)
+{
+    char padded[ABA_TEXT_SIZE];
+    struct aba aba;
+
+    return csv_text_digits(text) == text.n &&
+           (text.n == ABA_TEXT_SIZE - 1 ||
+            (text.n == ABA_TEXT_SIZE - 2 && parse_with_zero(text, padded, &aba)));
 }

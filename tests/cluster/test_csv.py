@@ -88,6 +88,10 @@ def use_the_command_line(c):
     c.run("ach", "build", "payroll.csv", "--config", "cluster.yaml", "--out", "built", *OPTIONS)
     with open(glob.glob(os.path.join(c.dir, "built", "*"))[0], "rb") as f:
         same(entries_of(AchFile("built", f.read())), entries(80), "the offline build")
+    write(c, "bad.csv", payroll("80.00", account="12-Mar"))
+    for form in ("text", "json", "jsonl", "csv"):
+        done = c.run("ach", "build", "bad.csv", "--config", "cluster.yaml", "--out", form, "-o", form, *OPTIONS, status=1)
+        check("row 4, column C (Account #): account is formatted" in (out := done.stdout + done.stderr), f"-o {form}: {out}")
     out = c.run("transfers", "submit", write(c, "payroll.xlsx", "PK\x03\x04", "ascii"), status=1).stderr
     check("Save the sheet as CSV" in out, out)
 

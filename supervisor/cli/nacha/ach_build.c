@@ -431,11 +431,11 @@ static enum cli_exit show(struct building *b)
     json_t *document = json_pack("{s:i,s:O,s:I,s:o}", "v", 1, "files", b->files, "left_for_another_day",
                                  (json_int_t)b->counts[FATE_LATER], "left_out", left_out);
     CHECK(document != NULL);
-    status =
-        are_files_shown ? note_refused(b) : cli_show_long(c, document, lists, sizeof lists / sizeof lists[0]);
-    /* These two outputs have no place for it. */
-    if ((are_files_shown || c->args.output == OUTPUT_JSONL || c->args.output == OUTPUT_CSV) &&
-        lacking + b->counts[FATE_FOLDED] > 0) {
+    /* These outputs have no place for the payments that are left out. */
+    bool needs_notes = are_files_shown || c->args.output == OUTPUT_JSONL || c->args.output == OUTPUT_CSV;
+    status = are_files_shown ? CLI_DONE : cli_show_long(c, document, lists, sizeof lists / sizeof lists[0]);
+    status = status == CLI_DONE && needs_notes ? note_refused(b) : status;
+    if (needs_notes && lacking + b->counts[FATE_FOLDED] > 0) {
         cli_note(c,
                  "payments left out of the files: %" PRIu64 "; duplicates: %" PRIu64
                  ". Use -o json to list them",

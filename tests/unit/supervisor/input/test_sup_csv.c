@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "shard/ach/import/intake.h"
+#include "shard/ach/rules/validate.h"
 #include "supervisor/input/csv_submission.h"
 
 #define ROWS(array) (sizeof(array) / sizeof((array)[0]))
@@ -30,6 +31,12 @@
 #define AMOUNTS(header, first, second)                                                             \
     "Name,Routing Number,Account Number," header ",Pay Date\nJose Munoz,091000019,00123456," first \
     ",2026-12-01\nMara Quill,071000013,55501234," second ",2026-12-01\n"
+
+/* The clean file with one more column. */
+#define EXTRA(header, first, second) HEAD "," header "\n" JOSE "," first "\n" MARA "," second "\n"
+/* A file without dates, whose rows may leave out the columns after the amount. */
+#define BRIEF(headers) "Name,ABA,Account,Amount" headers "\n"
+#define BOB "Bob Ray,071000013,555,"
 
 struct variant {
     const char *what;
@@ -93,6 +100,32 @@ static const struct variant same[] = {
     {"a month's name", DATE("1-Dec-26")},
     {"a date of eight digits", DATE("20261201")},
     {"a date with midnight", DATE("2026-12-01 00:00:00")},
+    {"a harmless status", EXTRA("Status", "Approved", ""), "columns ignored: F (Status)"},
+    {"dollars as the currency", EXTRA("Currency", "USD", "$"), "columns ignored"},
+    {"a method that is ACH", EXTRA("Pay Method", "Direct Deposit", "ACH"), "columns ignored"},
+    {"flags that are not set", EXTRA("Void", "No", "FALSE"), "columns ignored"},
+    {"another date beside the pay date", EXTRA("Date", "2026-11-20", "2026-11-20"), "columns ignored"},
+    {"a ledger account", EXTRA("GL Account", "6000", "6010"), "columns ignored"},
+    {"the same account twice", EXTRA("Bank Acct #", "00123456", "55501234"), "columns ignored"},
+    {"the sender's bank", EXTRA("Funding ABA", "231380104", "231380104"), "columns ignored"},
+    {"an unused second deposit", EXTRA("Amount 2", "0.00", "-"), "columns ignored"},
+    {"a side that agrees", EXTRA("Kind", "Credit", "credit"), "columns ignored"},
+    {"a note about a voided check", EXTRA("Notes", "voided check on file", ""), "columns ignored"},
+    {"columns to ignore", EXTRA("Status,Type,Tran Code", "Void,Hourly,7", "Paid,Salary,9"),
+     "F (Status), G (Type), H (Tran Code)", .columns = "ignore=status,ignore=Type,ignore=Tran Code"},
+    {"a label in an ignored column", EXTRA("Level", "Total", "Total"), "columns ignored",
+     .columns = "ignore=Level"},
+    {"a chosen account column", EXTRA("Old Acct", "1", "2"), "columns ignored",
+     .columns = "account=Account Number"},
+    {"a transaction code", EXTRA("Transaction Code", "22", "")},
+    {"an address of several lines", EXTRA("Address", "\"1 Elm St, Apt 2\nSalem, OR\"", ""),
+     "columns ignored"},
+    {"a ditto mark as a spreadsheet saves it", EXTRA("Notes", "new", "\"\"\"\""), "columns ignored"},
+    {"the sender's account in a title", "Routing 231380104 account 1234 on 2026-12-01\n" CLEAN, "remarks: 1"},
+    {"a footer with numbers", CLEAN "\"Printed December 1, 2026, 10:15, page 1\"\n", "remarks: 4"},
+    {"subtotals",
+     HEAD "\n" JOSE "\nSales Total,,,1234.50,\n" MARA "\nTotal for Mara,,,80.00,\nSum,,,1314.50,\n",
+     "remarks: 3, 5, 6"},
 };
 
 static const struct variant refused[] = {
@@ -148,6 +181,95 @@ static const struct variant refused[] = {
      "column F (Their Bank): this could be the routing number of the receiver's bank"},
     {"a repeated id", "id," HEAD "\n7," JOSE "\n7," MARA "\n",
      "row 3, column A (id): id is the same as in row 2"},
+    {"a split amount in place of a memo", BRIEF(",Memo") BOB "$1,234.50\n",
+     "row 2, column D (Amount): the amount seems to be split"},
+    {"split whole dollars", BRIEF(",Memo") BOB "$12,000\n", "seems to be split"},
+    {"a split amount with its currency", BRIEF(",Memo,Dept") BOB "1,234 USD\n", "seems to be split",
+     .unit = "dollars"},
+    {"split decimals", BRIEF("") BOB "1234,50\n", "seems to be split", .unit = "dollars"},
+    {"a split before the amount", "Name,ABA,Account,Gross,Net Pay,Memo\n" BOB "1,200.00,950.00\n",
+     "row 2, column D (Gross): the amount seems to be split"},
+    {"ditto marks in the last column", EXTRA("Notes", "\"", "\""),
+     "row 2, column F (Notes): the quoted cell seems to contain the next rows"},
+    {"ditto marks in the first column", BRIEF("") "\",091000019,1,1.00\n\",091000019,2,2.00\n",
+     "row 2, column A (Name): the quoted"},
+    {"ditto marks in short rows", "Name,Amount,Notes,ABA,Account\nJo,1.00,\"\nAl,2.00,\",091000019,2\n",
+     "contain the next rows"},
+    {"stray quotes around a short row", BRIEF(",A,B,C,D") BOB "1.00,,,\"x\n" BOB "2.00\",\n",
+     "contain the next rows"},
+    {"stray quotes around a row without a bank", BRIEF(",Memo") BOB "1.00,\"x\nAl,,,2.00,y\"\n",
+     "contain the next rows"},
+    {"one ditto mark", EXTRA("Notes", "\"", ""), "does not close it"},
+    {"a ditto mark for a name", NAME("\"\"\"\""), "row 2, column A (Name): name is a ditto mark"},
+    {"a total that was filled down", CLEAN "Total,071000013,55501234,1314.50,2026-12-01\n",
+     "row 4, column D (Amount): this looks like a total"},
+    {"a wrong total with its own account", CLEAN "Grand Total:,091000019,7,5.00,\n", "looks like a total"},
+    {"a subtotal that was filled down", CLEAN "Mara Quill Total,071000013,55501234,80.00,\n",
+     "looks like a total"},
+    {"a total that was sorted to the top", NAME("TOTAL"),
+     "row 2, column D (Amount): this looks like a total"},
+    {"a total that was counted up", CLEAN "Sales Total,071000013,55501235,1314.50,\n", "looks like a total"},
+    {"a filled total without a label", CLEAN "Mara Quill,071000013,55501234,1314.50,\n",
+     "looks like a total"},
+    {"a payee like a total, without a bank", BRIEF("") BOB "5.00\nTotal Wine,,,5.00\n",
+     "row 3, column B (ABA): rdfi"},
+    {"a quoted row", CLEAN "\"" BOB "12.00,2026-12-01\"\n",
+     "row 4, column A (Name): the cell seems to hold a whole payment"},
+    {"a quoted row in a sheet", CLEAN "\"" BOB "12.00\",,,,\n", "hold a whole payment"},
+    {"a quoted row above the header", "\"" JOSE "\"\n" HEAD "\n" MARA "\n",
+     "row 1, column A (Name): the cell seems"},
+    {"a row with semicolons", CLEAN "Bob Ray;71000013;555;12.00\n", "hold a whole payment"},
+    {"a row with tabs", CLEAN "Bob Ray\t071000013\t555\t12.00\n", "hold a whole payment"},
+    {"a row with spaces", CLEAN "Bob Ray  071000013  555  12.00\n", "hold a whole payment"},
+    {"a row that is commented out", NAME("#Jose Munoz"),
+     "row 2, column A (Name): the row seems to be commented out"},
+    {"an unknown transaction code", EXTRA("Tran Code", "22", "26"),
+     "row 3, column F (Tran Code): this is not a transaction code"},
+    {"a code against the side", EXTRA("Tran Code,Side", "27,credit", "22,credit"),
+     "contradicts the row's side"},
+    {"a code against the account type", EXTRA("Tran Code,Type", "22,savings", ","),
+     "contradicts the row's side"},
+    {"a code against a prenote", EXTRA("Tran Code,Prenote", "22,yes", ","), "contradicts the row's side"},
+    {"a prenote code with an amount", EXTRA("Tran Code", "23", "22"), "row 2, column D (Amount)"},
+    {"two transaction codes", EXTRA("Tran Code,TC", "22,22", "22,22"), "could both be the transaction code"},
+    {"a check date", BRIEF(",Check Date") BOB "5.00,2027-01-15\n",
+     "row 2, column E (Check Date): this could be the payment's effective_date, but the column is not read. "
+     "Read it with "
+     "--columns \"effective_date=Check Date\", or ignore the column with --columns \"ignore=Check Date\""},
+    {"a plain date", BRIEF(",DATE") BOB "5.00,1/2/27\n", "could be the payment's effective_date"},
+    {"a void row", EXTRA("Status", "Approved", "Void"),
+     "row 3, column F (Status): this may mean that the row must not be paid"},
+    {"an unknown status", EXTRA("Payment Status", "Sent", ""), "must not be paid"},
+    {"void under any header", EXTRA("Notes", "** VOID **", ""), "must not be paid"},
+    {"void under no header", EXTRA("", "Do not pay", ""), "after giving it a header"},
+    {"a flag to skip", EXTRA("Skip?", "", "x"), "must not be paid"},
+    {"a row that is not approved", EXTRA("Approved", "Y", "N"), "row 3, column F (Approved)"},
+    {"a currency column", EXTRA("Currency", "CAD", "USD"), "the currency is not USD"},
+    {"a paper check", EXTRA("Payment Method", "ACH", "Check"), "the payment method is not ACH"},
+    {"a second account", EXTRA("Bank Acct #", "777", "778"), "could be the payment's account,"},
+    {"a second bank", EXTRA("Payee Routing", "121000248", ""), "could be the payment's rdfi"},
+    {"a second amount", EXTRA("Amt to Send", "5.00", ""), "could be the payment's amount"},
+    {"a split deposit", EXTRA("Amount 2", "5.00", ""), "could be the payment's amount",
+     .columns = "amount=Amount"},
+    {"a side in short", EXTRA("Debit or Credit", "C", "D"),
+     "row 3, column F (Debit or Credit): this could be the payment's side"},
+    {"a side under any header", EXTRA("Kind", "Debit", ""), "could be the payment's side"},
+    {"an account type under any header", EXTRA("Kind", "Savings", ""), "could be the payment's account_type"},
+    {"a prenote flag", EXTRA("Is Pre-note", "N", "Y"), "row 3, column F (Is Pre-note)"},
+    {"a hold flag", EXTRA("On Hold", "Y", ""), "could be the payment's hold"},
+    {"another entry class", EXTRA("Entry Class", "CCD", ""), "could be the payment's sec"},
+    {"a lost check digit", RDFI("12100024"),
+     "rdfi has eight digits, and may lack either its leading zero or its check digit"},
+    {"eight digits that fit two banks", RDFI("31100209"), "may lack either"},
+    {"eight digits that fit no bank", RDFI("99000011"), "may lack either"},
+    {"an account as a day and month", ACCOUNT("12-Mar"),
+     "row 2, column C (Account Number): account is formatted as a number, a date"},
+    {"an account as a month and year", ACCOUNT("Mar-45"), "a date"},
+    {"an account as an ISO date", ACCOUNT("2026-03-12"), "a date"},
+    {"an account as a date in digits", ACCOUNT("3-12-2026"), "a date"},
+    {"an account as a time", ACCOUNT("12:30"), "a date"},
+    {"an account as a difference", ACCOUNT("-4444"), "a formula"},
+    {"an account from an empty cell", ACCOUNT("0"), "account is zero"},
     {"an xlsx workbook", "PK\x03\x04\x14", "Save the sheet as CSV"},
     {"an xls workbook", "\xd0\xcf\x11\xe0\xa1", "Save the sheet as CSV"},
 };
@@ -263,15 +385,81 @@ static void test_variants_give_the_same_payments(void **state)
 
 static void test_variants_are_refused_with_their_cause(void **state)
 {
+    size_t wrong = 0;
     (void)state;
     for (size_t i = 0; i < ROWS(refused); i++) {
         struct parsed p;
         parse(&p, &refused[i]);
         if (strstr(error_of(&p), refused[i].says) == NULL) {
-            fail_msg("%s: the error is '%s'", refused[i].what, error_of(&p));
+            print_error("%s: the error is '%s'\n", refused[i].what, error_of(&p));
+            wrong++;
         }
         release(&p);
     }
+    assert_int_equal(wrong, 0);
+}
+
+static void test_rows_have_their_values(void **state)
+{
+    static const struct {
+        const char *text;
+        const char *last; /* The last payment's transaction code, bank, account and cents. */
+        const char *columns, *unit;
+    } files[] = {
+        {BRIEF(",Transaction Code") BOB "5.00,27\n", "27 71000013 555 500"},
+        {BRIEF(",Transaction Code") BOB "5.00,32\n", "32 71000013 555 500"},
+        {BRIEF(",Transaction Code") BOB "0.00,38\n", "38 71000013 555 0"},
+        {BRIEF(",Dr/Cr,Type") BOB "5.00,DR,S\n", "37 71000013 555 500"},
+        {BRIEF(",Memo") BOB "\"$1,234.50\"\n", "22 71000013 555 123450"},
+        {BRIEF(",Dept") BOB "80.00,101\n", "22 71000013 555 8000"},
+        {BRIEF(",Hours") BOB "$80,40\n", "22 71000013 555 8000"},
+        {BRIEF(",Dept") BOB "500,101\n", "22 71000013 555 500", .unit = "cents"},
+        {"Name,ABA,Account,Hours,Amount,Tax\n" BOB "40,950.00,100.00\n", "22 71000013 555 95000"},
+        {BRIEF(",Hire Date") BOB "5.00,2020-01-06\n", "22 71000013 555 500"},
+        {BRIEF(",Date") BOB "5.00,2020-01-06\n", "22 71000013 555 500", .columns = "effective_date="},
+        {BRIEF("") BOB "5.00\nTotal Wine,091000019,7,5.00\n", "22 91000019 7 500"},
+        {BRIEF("") "Total Wine,091000019,7,5.00\nTotal Wine,091000019,7,6.00\n", "22 91000019 7 600"},
+        {BRIEF("") BOB "5.00\n" BOB "5.00\n", "22 71000013 555 500"},
+        {BRIEF(",Side") BOB "5.00,c\n" BOB "6.00,c\nOffset to total,091000019,7,11.00,d\n",
+         "27 91000019 7 1100"},
+        {BRIEF("") "#1 Auto,091000019,7,5.00\n", "22 91000019 7 500"},
+        {BRIEF("") "Jo,21000021,7,5.00\n", "22 21000021 7 500"},
+        {BRIEF("") "Jo,61100606,7,5.00\n", "22 61100606 7 500"},
+        {BRIEF("") "Jo,091000019,12-3456-7,5.00\n", "22 91000019 12-3456-7 500"},
+        {BRIEF("") "Jo,091000019,10-11-12,5.00\n", "22 91000019 10-11-12 500"},
+        {BRIEF("") "Jo,091000019,12MAR34,5.00\n", "22 91000019 12MAR34 500"},
+    };
+    (void)state;
+
+    for (size_t i = 0; i < ROWS(files); i++) {
+        struct parsed p;
+        parse(&p,
+              &(struct variant){.text = files[i].text, .columns = files[i].columns, .unit = files[i].unit});
+        assert_string_equal(error_of(&p), "");
+        assert_null(p.file.skipped);
+        const struct transfer *t = &p.all.list.items[p.all.list.count - 1].transfer;
+        assert_string_equal(arena_printf(&p.arena, "%u %u " SPAN_FMT " %lld", ach_transaction_code(t),
+                                         t->rdfi.n, SPAN_ARG(t->account), (long long)t->amount.n),
+                            files[i].last);
+        release(&p);
+    }
+}
+
+static void test_defaults_that_differ_from_a_payroll(void **state)
+{
+    struct csv_options o = options_of(&same[0]);
+    struct parsed p;
+    (void)state;
+
+    o.defaults = span_str("originator=acme,sec=PPD,entry_description=DUES,rdfi=091000019");
+    parse_with(&p, span_str("Name,Account,Amount,Tran Code\nJo,1,5.00,37\nAl,2,6.00,22\n"), &o);
+    assert_string_equal(error_of(&p), "");
+    assert_int_equal(p.file.debit.n, 500);
+    assert_int_equal(p.file.credit.n, 600);
+    release(&p);
+    parse_with(&p, span_str("Name,Account,Amount,Tran Code\nJo,1,5.00,37\nAl;2;6.00;22\n"), &o);
+    assert_non_null(strstr(error_of(&p), "row 3, column A (Name): the cell seems to hold a whole payment"));
+    release(&p);
 }
 
 static void test_wide_encodings(void **state)
@@ -423,6 +611,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_variants_give_the_same_payments),
         cmocka_unit_test(test_variants_are_refused_with_their_cause),
+        cmocka_unit_test(test_rows_have_their_values),
+        cmocka_unit_test(test_defaults_that_differ_from_a_payroll),
         cmocka_unit_test(test_wide_encodings),
         cmocka_unit_test(test_a_long_name_is_cut_by_setting),
         cmocka_unit_test(test_ids_follow_the_text_and_fingerprints_the_payments),
