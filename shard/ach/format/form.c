@@ -106,7 +106,9 @@ static size_t narrow(struct ach_form *f, uint64_t size)
 {
     uint8_t text[sizeof f->held];
     size_t n = 0;
-    if (f->text_size <= ACH_RECORD_SIZE || f->text_size >= sizeof f->held) {
+    /* A file header ends with blanks, so its text can be shifted and still end before column 94. */
+    bool is_long_header = f->text_size <= ACH_RECORD_SIZE && size > ACH_RECORD_SIZE && f->held[0] == '1';
+    if ((f->text_size <= ACH_RECORD_SIZE && !is_long_header) || f->text_size >= sizeof f->held) {
         return 0;
     }
     for (size_t at = 0, step; at < f->text_size; at += step) {
@@ -115,7 +117,8 @@ static size_t narrow(struct ach_form *f, uint64_t size)
         text[n++] = (uint8_t)(step == 1 ? p[0] : p[0] < 0xc4 ? p[0] << 6 | (p[1] & 0x3f) : NOT_LATIN_1);
     }
     size_t saved = f->text_size - n;
-    if (n > ACH_RECORD_SIZE || size - saved < ACH_RECORD_SIZE) {
+    if (n > ACH_RECORD_SIZE || size - saved < ACH_RECORD_SIZE ||
+        (is_long_header && size - saved > ACH_RECORD_SIZE)) {
         return 0;
     }
     memcpy(f->held, text, n);

@@ -297,6 +297,26 @@ static void test_a_trimmed_file_control_has_all_its_totals(void **state)
     }
 }
 
+static void test_a_file_header_that_counts_characters_keeps_its_fields(void **state)
+{
+    static const struct {
+        int name_size, rest_size; /* In bytes. */
+    } paddings[] = {{24, 31}, {23, 31}, {23, 37}};
+    (void)state;
+    for (size_t i = 0; i < sizeof paddings / sizeof paddings[0]; i++) {
+        struct ach_form form = {.lines_count = 0};
+        struct bytes text = BYTES_NONE;
+        struct ach_line line;
+        bytes_printf(&text, "101 231380104 2313801042611300900A094101%-*s%-*s\n", paddings[i].name_size,
+                     "BANCO M\xc3\x89XICO", paddings[i].rest_size, "ACME");
+        struct span data = span_bytes(&text);
+        assert_true(ach_form_next(&form, &data, true, &line));
+        assert_int_equal(line.record.n, ACH_RECORD_SIZE);
+        assert_memory_equal(line.record.p + 62, " ACME ", 6);
+        bytes_release(&text);
+    }
+}
+
 static void note_text(void *told, const struct ach_finding *f)
 {
     bytes_printf(told, "%s\n", f->is_harmless ? "" : f->text);
@@ -351,6 +371,7 @@ int main(void)
         cmocka_unit_test(test_a_file_padded_with_nuls_is_read_and_reported),
         cmocka_unit_test(test_what_may_hide_or_shift_a_field_is_refused_at_its_line),
         cmocka_unit_test(test_a_line_of_the_wrong_length_is_explained),
+        cmocka_unit_test(test_a_file_header_that_counts_characters_keeps_its_fields),
         cmocka_unit_test(test_a_trimmed_file_control_has_all_its_totals),
         cmocka_unit_test(test_other_files_are_not_taken_for_nacha),
     };
