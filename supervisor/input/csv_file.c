@@ -111,6 +111,19 @@ static bool has_total_label(const struct reading *r)
     return r->label != CSV_LABEL_NONE && !is_like_payee;
 }
 
+/* The rows below another header may have their columns in another order. */
+static bool is_other_header(const struct reading *r)
+{
+    static const enum transfer_field fields[] = {FIELD_RDFI, FIELD_ACCOUNT, FIELD_AMOUNT};
+    size_t count = 0;
+
+    for (size_t i = 0; i < sizeof fields / sizeof fields[0]; i++) {
+        struct span cell = cell_of(r, fields[i]);
+        count += csv_text_digits(cell) == 0 && csv_layout_names_field(r->layout, cell);
+    }
+    return count > 1;
+}
+
 static bool is_total(const struct reading *r)
 {
     size_t digits = csv_text_digits(cell_of(r, FIELD_RDFI)) + csv_text_digits(cell_of(r, FIELD_ACCOUNT));
@@ -379,7 +392,10 @@ static enum sg_err read_payment(struct reading *r)
     struct transfer *t = &item->transfer;
     *item = (struct transfer_item){.line = r->rows.number, .transfer = {.effective_date = DAY_NONE}};
     rejection_init(&errors);
-    enum sg_err err = check_width(r);
+    enum sg_err err =
+        is_other_header(r)
+            ? fail_at(r, 0, "this header differs from the first one. Make one file for each table")
+            : check_width(r);
     err = err == SG_OK ? read_fields(r, t, &errors, &notes) : err;
     err = err == SG_OK && errors.code == REJECT_NONE ? read_code(r, t) : err;
     err = err == SG_OK ? check_rdfi_column(r, t) : err;

@@ -213,6 +213,11 @@ static enum transfer_field field_of(const struct csv_layout *l, struct span head
     return csv_layout_is_dismissed(l, header) ? FIELD_NONE : found;
 }
 
+bool csv_layout_names_field(const struct csv_layout *l, struct span cell)
+{
+    return field_of(l, cell) != FIELD_NONE;
+}
+
 /* Take the row that names the most fields, if it names more than *best. */
 static void try_delimiter(struct csv_layout *l, uint8_t delimiter, int *best)
 {

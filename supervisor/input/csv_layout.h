@@ -60,6 +60,8 @@ MUST_USE bool csv_layout_init(struct csv_layout *l, const struct csv_options *o,
 MUST_USE bool csv_layout_find(struct csv_layout *l, struct span text);
 /* Return true if this column gives a field. */
 bool csv_layout_uses(const struct csv_layout *l, size_t column);
+/* Return true if a cell is a header that means a field. */
+bool csv_layout_names_field(const struct csv_layout *l, struct span cell);
 /* Return true if the sender has said to ignore the columns with this header. */
 bool csv_layout_is_dismissed(const struct csv_layout *l, struct span header);
 /* Return a header for messages, printable and not too long, in the arena. */
