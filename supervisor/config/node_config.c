@@ -386,13 +386,18 @@ static bool read_csv_fields(const struct key_input *in, const char *key, char ou
 
     for (size_t i = 0; is_valid && map != NULL && i < map->count; i++) {
         const struct yaml_pair *pair = &map->pairs[i];
-        if (transfer_field_find(pair->key) == NULL || pair->value->kind != YAML_SCALAR) {
-            is_valid = yaml_fail(in->r, pair->line,
-                                 "intake: csv: %s: " SPAN_FMT ": expected a payment field with one value",
-                                 key, SPAN_ARG(pair->key));
-        } else {
-            bytes_printf(&list, "%s\"" SPAN_FMT "=", i == 0 ? "" : ",", SPAN_ARG(pair->key));
-            append_quoted(&list, pair->value->text);
+        bool is_ignore = strcmp(key, "columns") == 0 && span_is(pair->key, "ignore");
+        bool is_list = is_ignore && pair->value->kind == YAML_LIST;
+        for (size_t k = 0; is_valid && k < (is_list ? pair->value->count : 1); k++) {
+            const struct yaml_node *value = is_list ? pair->value->items[k] : pair->value;
+            if ((transfer_field_find(pair->key) == NULL && !is_ignore) || value->kind != YAML_SCALAR) {
+                is_valid = yaml_fail(in->r, pair->line,
+                                     "intake: csv: %s: " SPAN_FMT ": expected a payment field with one value",
+                                     key, SPAN_ARG(pair->key));
+                break;
+            }
+            bytes_printf(&list, "%s\"" SPAN_FMT "=", list.n == 0 ? "" : ",", SPAN_ARG(pair->key));
+            append_quoted(&list, value->text);
             bytes_printf(&list, "\"");
             is_valid = list.n <= CSV_OPTION_SIZE_MAX ||
                        yaml_fail(in->r, pair->line, "intake: csv: %s: must have at most %d characters in all",

@@ -13,7 +13,8 @@ from test_http import ask
 SHARED = {"originator": "acme", "sec": "PPD", "entry_description": "PAYROLL", "side": "credit", "account_type": "checking"}
 DEFAULTS = ",".join(f"{field}={value}" for field, value in SHARED.items())
 INTAKE = {"dir": "in", "done_dir": "done", "failed_dir": "failed",
-          "csv": {"defaults": dict(SHARED, routing_number=A), "columns": {"amount": "Take Home"}, "cut_names": "yes"}}
+          "csv": {"defaults": dict(SHARED, routing_number=A), "cut_names": "yes",
+                  "columns": {"amount": "Take Home", "ignore": ["Status", "Currency"]}}}
 OPTIONS = ("--shard", A, "--defaults", DEFAULTS, "--columns", "amount=Take Home", "--cut-names")
 QUERY = {"defaults": f"{DEFAULTS},routing_number={A}", "columns": "amount=Take Home", "cut_names": "true"}
 TODAY = datetime.datetime.now(datetime.timezone.utc).date()
@@ -110,7 +111,7 @@ def use_http(c):
 
 def use_the_intake_directory(c):
     drop(c, "bad.csv", payroll("82.00", originator="nobody"))
-    drop(c, "good.csv", payroll("82.00"))
+    drop(c, "good.csv", payroll("82.00", originator="Void").replace("Originator", "Status"))
     check("row 4, column F (Originator)" in (reason := read(c, "failed/bad.csv.reason")), reason)
     check("row 3: the routing number's leading zero was restored" in (notes := read(c, "done/good.csv.notes")), notes)
 

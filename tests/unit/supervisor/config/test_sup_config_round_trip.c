@@ -217,6 +217,10 @@ static void draw_shard(struct draw *d, struct shard_settings *s)
     for (size_t i = 0; i < s->inbound_count; i++) {
         s->inbound[i].deletes = coin(d);
         s->inbound[i].move_to = !s->inbound[i].deletes && coin(d) ? any_text(d, PATH_SIZE_MAX) : SPAN_NONE;
+        s->inbound[i].signed_by_count = s->inbound[i].decrypt.n > 0 ? s->inbound[i].signed_by_count : 0;
+        for (size_t k = 0; k < s->inbound[i].signed_by_count; k++) {
+            s->inbound[i].signed_by[k] = fingerprint(d);
+        }
     }
 }
 
