@@ -150,6 +150,8 @@ def test_delivery_by_hand():
         for option in ("--originator", "--submitted-file"):
             check("typo" in c.cli("files", "reverse", A, 3, option, "typo").stderr, f"a mistyped {option} is an error")
         same(c.ask("files", "reverse", A, 3, "--dry-run")["payments"]["entries"], 1, "reversals in the preview")
+        said = c.cli("files", "reverse", A, 3, "--dry-run").stdout
+        check(said.startswith("File 3: 1 payment would be reversed.\nDry run, nothing was changed."), f"the preview: {said}")
         same(c.ask("files", "reverse", A, 3, "--reason", "wrong amount")["accepted"], 1, "reversals after the preview")
         c.hashes_equal(A)
 

@@ -89,6 +89,37 @@ static enum cli_exit reverse_all(struct cli *c, struct aba shard, bool is_dry_ru
     return status;
 }
 
+/* Print the refused payments and the counts as text, and remove the refused ones from all. */
+static void show_reversal_counts(struct cli *c, json_t *all)
+{
+    static const struct {
+        const char *key, *text;
+    } counts[] = {{"folded", "already reversed"},
+                  {"rejected", "refused"},
+                  {"without_money", "skipped as zero-dollar entries"},
+                  {"requeued", "skipped as requeued"}};
+    json_t *refused = json_object_get(all, "refused");
+    if (json_array_size(refused) > 0) {
+        json_t *table = json_pack("{s:O}", "refused", refused);
+        cli_show(c, table);
+        json_decref(table);
+    }
+    (void)json_object_del(all, "refused");
+
+    json_int_t accepted = json_integer_value(json_object_get(all, "accepted"));
+    const char *line =
+        arena_printf(&c->arena, "File %" JSON_INTEGER_FORMAT ": %" JSON_INTEGER_FORMAT " payment%s %s",
+                     json_integer_value(json_object_get(all, "file")), accepted, accepted == 1 ? "" : "s",
+                     json_is_true(json_object_get(all, "dry_run")) ? "would be reversed" : "reversed");
+    for (size_t i = 0; i < sizeof counts / sizeof counts[0]; i++) {
+        json_int_t count = json_integer_value(json_object_get(all, counts[i].key));
+        if (count > 0) {
+            line = arena_printf(&c->arena, "%s, %" JSON_INTEGER_FORMAT " %s", line, count, counts[i].text);
+        }
+    }
+    cli_write(span_str(arena_printf(&c->arena, "%s.\n", line)));
+}
+
 enum cli_exit run_file_reverse(struct cli *c)
 {
     json_t *all = NULL;
@@ -102,6 +133,9 @@ enum cli_exit run_file_reverse(struct cli *c)
         (void)json_object_del(all, "entries"); /* These are between us and the node. */
         (void)json_object_del(all, "next");
         (void)json_object_del(all, "more");
+        if (c->args.output == OUTPUT_TEXT) {
+            show_reversal_counts(c, all);
+        }
         cli_show_money(c, all);
     }
     if (status == CLI_DONE && refused > 0) {

@@ -573,6 +573,12 @@ static void a_file_is_taken_back_to_its_end(void **state)
     assert_non_null(strstr(f->output, "\"accepted\": 4999"));
     assert_non_null(strstr(f->output, "\"rejected\": 1"));
     assert_null(strstr(f->output, "\"more\""));
+
+    assert_int_equal(cli_run(f, (const char *const[]){"files", "reverse", "1", "--shard", "231380104", NULL}),
+                     CLI_FAILED);
+    assert_non_null(strstr(f->output, "REASON"));
+    assert_non_null(strstr(f->output, "File 1: 4999 payments reversed, 1 refused.\n"));
+    assert_null(strstr(f->output, "folded"));
 }
 
 int main(void)
