@@ -131,10 +131,11 @@ static const char *request_fault(const struct wire_why *why)
     case 2:
         return "this node does not support this kind of request. Use a client of the node's release";
     case 3:
-        return "the routing number of the request has more than nine digits";
+        return "the routing number in the request has more than nine digits. Check the number";
     case FIELD_ARGUMENTS:
-        return why->is_inside ? "an argument of the request has a missing or invalid name"
-                              : "the request has too many arguments";
+        return why->is_inside ? "an argument in the request has a missing or invalid name. Check the program "
+                                "that sent the request"
+                              : "the request has too many arguments. Send only those that the command takes";
     default:
         return why->is_inside ? "a payment in the request has a field or value that this node does not "
                                 "support. Use a client of the node's release"

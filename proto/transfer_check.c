@@ -112,9 +112,9 @@ static bool check_sec(const struct transfer *t, struct why *w)
                              "; other SEC codes are accepted only in NACHA files");
     }
     if ((t->dishonors != 0) != (t->sec == SEC_DISHONOR)) {
-        return rejection_add(
-            w->r, FIELD_SEC,
-            "sec: a dishonored return can be created only with 'shardgate returns dishonor'");
+        return rejection_add(w->r, FIELD_SEC,
+                             "sec: a dishonored return cannot be submitted as a payment. Create it with "
+                             "'shardgate returns dishonor'");
     }
     return w->rules->level <= w->level ||
            rejection_add(w->r, FIELD_SEC,
@@ -234,8 +234,8 @@ static bool check_cipher(const struct transfer *t, struct why *w)
 {
     return t->cipher.n == 0 || w->level >= LEVEL_CIPHER ||
            rejection_add(w->r, FIELD_CIPHER,
-                         "cipher needs a newer format version than the cluster's, so the payment cannot be "
-                         "stored encrypted yet (see 'shardgate upgrade status')");
+                         "cipher: payments cannot be stored encrypted until the Shardgate upgrade is "
+                         "finalized (see 'shardgate upgrade status')");
 }
 
 /* The rules say to drop what does not fit; that would pay somebody else. */
@@ -459,8 +459,8 @@ static bool check_trace_sequence(const struct transfer *t, struct why *w)
 {
     return t->trace_sequence == 0 || (w->level >= LEVEL_KEPT_TRACES && t->trace_sequence <= TRACE_KEPT_MAX) ||
            rejection_add(w->r, FIELD_TRACE_SEQUENCE,
-                         "trace_sequence is too high to be kept, or needs a newer format version than the "
-                         "cluster's (see 'shardgate upgrade status')");
+                         "trace_sequence: the payment cannot keep its trace number. The number is too high, "
+                         "or the Shardgate upgrade is not finalized (see 'shardgate upgrade status')");
 }
 
 static bool check_hold(const struct transfer *t, struct why *w)
@@ -501,10 +501,9 @@ static bool check_from_file(const struct transfer *t, struct why *w)
         return true;
     }
     if (w->level < LEVEL_AS_SUBMITTED) {
-        return rejection_add(
-            w->r, FIELD_FROM_FILE,
-            "the NACHA file was read for format version 3, which this shard does not have yet "
-            "(see 'shardgate upgrade status'). Submit the file again");
+        return rejection_add(w->r, FIELD_FROM_FILE,
+                             "the NACHA file was not accepted, because the shard is still being upgraded to "
+                             "format version 3 (see 'shardgate upgrade status'). Submit the file again");
     }
     bool is_placed =
         t->unit_first == 0 ? t->unit_size == 0 : t->unit_size > 1 && t->batch_first >= t->unit_first;
@@ -512,9 +511,9 @@ static bool check_from_file(const struct transfer *t, struct why *w)
     return (is_placed && is_allowed && t->descriptive_date.n <= DESCRIPTIVE_DATE_SIZE_MAX &&
             t->company_data.n <= COMPANY_DISCRETIONARY_SIZE_MAX && span_is_printable(t->descriptive_date) &&
             span_is_printable(t->company_data)) ||
-           rejection_add(
-               w->r, FIELD_FROM_FILE,
-               "the payment has invalid batch fields. Only an entry of a submitted NACHA file can have them");
+           rejection_add(w->r, FIELD_FROM_FILE,
+                         "the payment sets internal batch fields, which only entries of a submitted NACHA "
+                         "file can have. Submit it without them");
 }
 
 static bool check_metadata(const struct transfer *t, struct why *w)

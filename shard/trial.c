@@ -354,7 +354,10 @@ static enum sg_err seal_all(struct trial *t, struct last_file *last, char *why, 
             err = tell_misfits(&job, why, why_size);
             break;
         case SEALING_NO_MODIFIER:
-            (void)snprintf(why, why_size, "all %d file ID modifiers of the day are used", FILE_MODIFIERS);
+            (void)snprintf(
+                why, why_size,
+                "all %d file ID modifiers of the day are used, so no further file can be built that day",
+                FILE_MODIFIERS);
             err = SG_INVALID;
             break;
         case SEALING_BROKEN:

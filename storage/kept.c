@@ -55,7 +55,7 @@ enum sg_err kept_mark(struct kv *kv, struct kv_txn *txn, uint64_t group, uint64_
     }
     if (value.n != 8) {
         return kv_corrupt(kv, KV_META, mark_key(key, group),
-                          "the stored marker of the file cache is damaged");
+                          "the stored record of which ACH files this node has cached is damaged");
     }
     *number = be64_get(value.p);
     return SG_OK;
@@ -122,7 +122,7 @@ enum sg_err kept_keyed(struct kv *kv, struct kv_txn *txn, uint64_t group, uint32
     }
     if (value.n != KEYED_SIZE) {
         return kv_corrupt(kv, KV_META, other_key(at, group, 'k'),
-                          "a stored key of the file cache is damaged");
+                          "a stored key in this node's cache of ACH files is damaged");
     }
     *key = be32_get(value.p);
     *number = be64_get(value.p + 4);
@@ -189,7 +189,7 @@ enum sg_err kept_copied(struct kv *kv, struct kv_txn *txn, uint64_t group, uint6
     }
     if (value.n != 8) {
         return kv_corrupt(kv, KV_META, other_key(key, group, 'c'),
-                          "the stored progress of the audit copies is damaged");
+                          "the stored record of which files were copied to audit_dir is damaged");
     }
     *cursor = be64_get(value.p);
     return SG_OK;

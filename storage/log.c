@@ -446,8 +446,9 @@ enum sg_err log_distrust_get(struct kv *kv, struct kv_txn *txn, uint64_t group, 
         return err;
     }
     if (value.n < 8) {
-        return kv_corrupt(kv, KV_META, key,
-                          "the stored marker of a replica rebuild is damaged: it is too short");
+        return kv_corrupt(
+            kv, KV_META, key,
+            "the stored record that says this replica is being rebuilt is damaged: it is too short");
     }
     *applied = be64_get(value.p);
     *why = span_of(value.p + 8, value.n - 8);
@@ -482,8 +483,9 @@ enum sg_err log_loss_get(struct kv *kv, struct kv_txn *txn, uint64_t group, stru
         return err;
     }
     if (value.n < LOSS_HEAD_SIZE) {
-        return kv_corrupt(kv, KV_META, key,
-                          "the stored marker of lost Raft log entries is damaged: it is too short");
+        return kv_corrupt(
+            kv, KV_META, key,
+            "the stored record that says this replica lost Raft log entries is damaged: it is too short");
     }
     *out = (struct log_loss){be64_get(value.p), be64_get(value.p + 8),
                              span_of(value.p + LOSS_HEAD_SIZE, value.n - LOSS_HEAD_SIZE)};

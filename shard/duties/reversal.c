@@ -19,8 +19,8 @@ enum sg_err reversal_complete(struct duty_env *e, struct transfer *t, struct are
     }
     if (err != SG_OK && err != SG_INVALID) {
         rejection_add(out, transfer_original_field(t),
-                      "%s: the leader cannot read the original payment, so this one was not accepted. Submit "
-                      "this one again",
+                      "%s: the leader cannot read the original payment, so the new payment was not accepted. "
+                      "Submit the new payment again",
                       transfer_original_key(t));
     }
     return err;

@@ -268,7 +268,8 @@ static void find_misfits(struct draft *d)
         encode_quarantine(d, misfits, count);
         d->count = 0;
     } else {
-        set_broken(j, "the file is invalid, and no one payment is the cause", d->file.why);
+        set_broken(j, "the built file is invalid, and the fault cannot be traced to a single payment",
+                   d->file.why);
     }
 }
 
@@ -411,7 +412,7 @@ static void work_on_window(struct sealing_job *j, struct rows *rows, struct aren
     }
     err = date(&d);
     if (err != SG_OK) {
-        set_error(j, err, "cannot read the stored record of the previous file");
+        set_error(j, err, "cannot read the stored record of the shard's previous ACH file");
         return;
     }
     file_share_init(&d.share, a);
@@ -477,7 +478,7 @@ static bool go_on(struct sealing_job *j, struct rows *rows, struct arena *a)
         err = add_rest(j, rows, a, &draft);
     }
     if (err != SG_OK) {
-        set_error(j, err, "cannot read the stored record of the file that is being built");
+        set_error(j, err, "cannot read the stored record of the ACH file that is being built");
     }
     return true;
 }
@@ -488,7 +489,7 @@ static void choose_window(struct sealing_job *j, struct rows *rows, struct arena
     size_t count;
     enum sg_err err = state_windows_open_work(rows, a, &windows, &count);
     if (err != SG_OK) {
-        set_error(j, err, "cannot read the open windows");
+        set_error(j, err, "cannot read the list of cutoff windows whose files are still to be built");
         return;
     }
     for (size_t i = 0; i < count; i++) {

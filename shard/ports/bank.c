@@ -39,7 +39,7 @@ struct bank_dirs bank_dirs_of(const struct bank_request *r)
         d.drop = r->dir;
         d.drop_key = "inbound dir";
         d.staging = r->to_dir.n > 0 ? r->to_dir : r->dir;
-        d.staging_key = "the move destination of inbound 'after'";
+        d.staging_key = "the directory that the inbound setting 'after: move' names";
     }
     return d;
 }
@@ -270,7 +270,7 @@ void bank_found(struct bank_request *r, enum bank_class found, const char *why)
 
     (void)snprintf(
         text, sizeof text, "%s%.200s", is_refused ? "rename: posix is set, but the server lacks it: " : "",
-        found < most ? "the endpoint's rename setting limits its class (its delivery guarantee)" : why);
+        found < most ? "the endpoint's rename setting allows only a weaker delivery guarantee (class)" : why);
     memcpy(r->text, text, sizeof text);
     r->found = is_refused ? BANK_CLASS_NONE : found < most ? most : found;
     r->answer = is_refused ? BANK_FAILED : BANK_OK;

@@ -59,7 +59,8 @@ static void look_staged_answered(struct upload *u, const struct bank_request *r)
     } else if (!is_there && u->promise == BANK_CLASS_HOLD) {
         /* Nobody has pushed it, and nobody may from here on: whoever took it, it is not at the bank. */
         upload_retry(u, UPLOAD_ABANDONED,
-                     "the staged copy was removed before delivery, so the file is staged again");
+                     "the copy in the bank's staging directory was removed before delivery, so the upload "
+                     "starts again");
     } else if (!is_there) {
         upload_move(u, UPLOAD_SYNC); /* Somebody moved it: nothing to rename, all to prove. */
     } else if (u->is_final_there && !is_replaced && !u->were_both_there) {

@@ -96,7 +96,8 @@ bool upload_choose_push(struct upload *u)
     enum bank_class found = u->way->found;
     if (u->promise == BANK_CLASS_HOLD && found == BANK_CLASS_DIRECT) {
         upload_retry(u, UPLOAD_ABANDONED,
-                     "the endpoint no longer supports rename, so the file is written directly");
+                     "the bank's server no longer supports rename, so the file is written directly under its "
+                     "final name");
         return true;
     }
     if (u->promise == BANK_CLASS_HOLD) {

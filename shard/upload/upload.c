@@ -126,8 +126,8 @@ static bool is_confirmed(struct upload *u)
     if (now_ms - u->waits_ms >= CONFIRM_SLOW_MS && !u->alerted) {
         u->alerted = true;
         (void)snprintf(u->last_error, sizeof u->last_error,
-                       "the upload waits until a quorum of replicas has the same rows, to rule out damaged "
-                       "data on the leader (step %s)",
+                       "the upload waits until a majority of replicas confirm the leader's data, to rule out "
+                       "damage (step %s). Check that the nodes are up",
                        upload_step_name(u->step));
         duty_alert(e, u->file, u->last_error);
     }

@@ -30,7 +30,7 @@ static enum sg_err process_get(struct rows *rows, uint64_t process, struct audit
     *out = (struct audit_process){.sequence = 0};
     if (err == SG_OK && audit_process_decode(value, &a, out) != SG_OK) {
         err = kv_corrupt(rows->kv, KV_STATE, audit_key_span(&key),
-                         "invalid process row in the audit trail (its note of a node's last record)");
+                         "the audit trail's stored note of a node's latest record is damaged");
     }
     arena_release(&a);
     return err == SG_NOTFOUND ? SG_OK : err;

@@ -10,7 +10,7 @@ enum sg_err audit_number(struct rows *rows, const struct audit_key *key, uint64_
     struct span value;
     enum sg_err err = rows_get(rows, audit_key_span(key), &value);
     if (err == SG_OK && value.n != 8) {
-        err = damaged(rows, key, "invalid audit record number");
+        err = damaged(rows, key, "the stored number of an audit record is damaged");
     }
     if (err == SG_OK) {
         *out = be64_get(value.p);
@@ -30,7 +30,7 @@ enum sg_err audit_state(struct rows *rows, struct audit_state *out)
         return SG_OK;
     }
     if (err == SG_OK && audit_state_decode(value, &a, out) != SG_OK) {
-        err = damaged(rows, &key, "invalid audit trail state");
+        err = damaged(rows, &key, "the stored state of the audit trail is damaged");
     }
     arena_release(&a);
     return err;
@@ -44,14 +44,14 @@ enum sg_err audit_link(struct rows *rows, uint64_t number, struct arena *a, stru
     enum sg_err err = rows_get(rows, audit_key_span(&key), &value);
 
     if (err == SG_NOTFOUND) {
-        return damaged(rows, &key, "missing audit record");
+        return damaged(rows, &key, "a record of the audit trail is missing from this node's store");
     }
     if (err != SG_OK) {
         return err;
     }
     if (audit_row_decode(value, a, &row) != SG_OK ||
         audit_record_decode(row.record, a, &out->record) != SG_OK) {
-        return damaged(rows, &key, "invalid audit record");
+        return damaged(rows, &key, "a stored record of the audit trail is damaged");
     }
     out->number = number;
     out->chain = row.chain;

@@ -318,8 +318,8 @@ static void judge(const struct catalog_model *m, const struct catalog_command *c
         if (is_steering(c->changes[i].kind) && m->level.level < LEVEL_STEERING) {
             (void)snprintf(
                 refusal, size,
-                "drains and pins need format version %u, but the catalog is at version %u. To drain a node "
-                "or pin a leader, finish the upgrade first (see 'shardgate upgrade status')",
+                "cannot drain a node or pin a leader: that needs format version %u, but the cluster is at "
+                "version %u. Finish the upgrade first (see 'shardgate upgrade status')",
                 LEVEL_STEERING, m->level.level);
             return;
         }
@@ -355,7 +355,7 @@ static enum sg_err judge_level(const struct rows *rows, const struct catalog_mod
                 err = catalog_newer(rows, to.level, to.program);
             } else if (to.level <= m->level.level) {
                 (void)snprintf(refusal, size,
-                               "the catalog is already at format version %u, and the version can only "
+                               "the cluster is already at format version %u, and the version can only "
                                "increase. Nothing was changed",
                                m->level.level);
             }
@@ -365,7 +365,7 @@ static enum sg_err judge_level(const struct rows *rows, const struct catalog_mod
     }
     if (err == SG_OK && refusal[0] == '\0' && c->level > level) {
         (void)snprintf(refusal, size,
-                       "the change needs format version %u, but the catalog is at version %u. Finish the "
+                       "the change needs format version %u, but the cluster is at version %u. Finish the "
                        "Shardgate upgrade first (see 'shardgate upgrade status')",
                        c->level, m->level.level);
     }

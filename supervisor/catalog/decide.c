@@ -34,7 +34,8 @@ static enum sg_err version_of(struct rows *rows, enum catalog_kind kind, struct 
         return kind == CATALOG_REMOVED ? SG_OK : version_of(rows, CATALOG_REMOVED, SPAN_NONE, a, out);
     }
     if (err == SG_OK && catalog_row_decode(arena_dup(a, value), a, &row) != SG_OK) {
-        return kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size), "invalid catalog object");
+        return kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size),
+                          "a stored object of the cluster's configuration is damaged");
     }
     *out = err == SG_OK ? row.version : 0;
     return err;
@@ -159,8 +160,8 @@ enum sg_err catalog_decide(struct rows *rows, const struct catalog_model *m, str
         if (is_there != (decision.state != PROPOSAL_OPEN) || (is_there && c->changes_count > 1)) {
             (void)snprintf(
                 refusal, refusal_size, "%s",
-                is_there ? "a proposal ID cannot be reused, and a decision cannot be combined with other "
-                           "changes. Nothing was changed"
+                is_there ? "the request was refused, because it reuses a proposal ID or combines an approval "
+                           "with other changes. Nothing was changed. Run the command again"
                          : "there is no such proposal. List the proposals with 'shardgate proposals list'");
         } else if (is_there) {
             judge_decision(m, &m->proposals[at], &decision, c->time_ms, refusal, refusal_size);

@@ -208,7 +208,8 @@ static enum sg_err load_kind(struct catalog_model *m, struct rows *rows, enum ca
         }
         if (err != SG_OK || !span_eq(object_name(m, kind, i, aba), span_of(key.p + 1, key.n - 1))) {
             /* It passed the checksum and was checked when written. */
-            err = kv_corrupt(rows->kv, KV_STATE, c.key, "invalid catalog object");
+            err = kv_corrupt(rows->kv, KV_STATE, c.key,
+                             "a stored object of the cluster's configuration is damaged");
             break;
         }
         i++;
@@ -502,7 +503,8 @@ static enum sg_err load_level(struct catalog_model *m, struct rows *rows)
     }
     if (catalog_row_decode(arena_dup(&m->arena, value), &m->arena, &row) != SG_OK ||
         level_settings_decode(row.encoded, &m->arena, &m->level) != SG_OK) {
-        return kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size), "invalid catalog object");
+        return kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size),
+                          "a stored object of the cluster's configuration is damaged");
     }
     return m->level.level <= rows->level_max ? SG_OK : catalog_newer(rows, m->level.level, m->level.program);
 }

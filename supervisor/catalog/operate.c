@@ -39,7 +39,8 @@ enum sg_err catalog_plan_operation(const struct catalog_model *m, const struct c
     case OPERATION_RESTORE: /* catalog_plan_restore() */
     case OPERATION_KINDS:
         err = mover_refuse(&p, SG_INVALID,
-                           "this is not a replica or node operation. This is a bug; please report it");
+                           "the cluster's configuration cannot start this kind of operation, only those on "
+                           "replicas and nodes. This is a bug; please report it");
         break;
     }
     if (err != SG_OK) {

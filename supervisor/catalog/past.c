@@ -120,7 +120,8 @@ enum sg_err catalog_past_note(struct rows *rows, uint64_t index, const struct ca
         if (before[i].n > 0 && catalog_row_decode(span_bytes(&before[i]), &a, &row) != SG_OK) {
             uint8_t key[CATALOG_KEY_SIZE_MAX];
             size_t key_size = catalog_row_key(c->changes[i].kind, c->changes[i].name, key);
-            err = kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size), "invalid catalog object");
+            err = kv_corrupt(rows->kv, KV_STATE, span_of(key, key_size),
+                             "a stored object of the cluster's configuration is damaged");
         }
         p.before[p.before_count++] = (struct catalog_change){
             .kind = c->changes[i].kind, .name = c->changes[i].name, .encoded = row.encoded};

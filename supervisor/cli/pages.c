@@ -70,7 +70,8 @@ enum cli_exit pages_take(struct pages *p, const json_t *page)
     if (p->more && p->is_begun && next == p->next) {
         return cli_fail(
             p->cli, CLI_FAILED,
-            "the output is incomplete, because the node did not advance the list past position %" PRIu64,
+            "the output is incomplete, because the node did not advance the list past position %" PRIu64
+            ". This is a bug; please report it",
             next);
     }
     p->is_begun = true;

@@ -296,7 +296,7 @@ static void on_message(struct stream *s, struct span message)
 {
     struct connection *c = stream_owner(s);
     if (message.n < sizeof(uint32_t)) {
-        stream_close(s, "the node sent an unexpected response");
+        stream_close(s, "the node sent a response that is too short to be valid");
         return;
     }
     if (c->is_logging_in) {

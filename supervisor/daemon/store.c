@@ -194,7 +194,8 @@ static enum sg_err mend(const struct lmdb_options *options, const struct names *
                      : lmdb_pages_check_ends(&pages, damage, sizeof damage);
     if (err == SG_OK && is_suspect && access(names->distrusted, F_OK) == 0) {
         /* The others have all that it had (supervisor/node/lane/lane.c). */
-        (void)snprintf(damage, sizeof damage, "LMDB reported damage although all pages passed the check");
+        (void)snprintf(damage, sizeof damage,
+                       "the database (LMDB) reported damage, although all its pages passed the check");
         err = SG_CORRUPT;
     }
     if (err == SG_UNKNOWN) { /* Opened as it is, what is missing reads as damage. */

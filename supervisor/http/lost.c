@@ -5,10 +5,10 @@
 void http_answer_lose(struct http_answer *a)
 {
     static const char lost[] =
-        "{\"type\":\"urn:shardgate:problem:unknown\",\"title\":\"outcome unknown\",\"status\":504,"
-        "\"code\":\"unknown\",\"detail\":\"the answer is lost, as this node holds as much as it can for its "
-        "callers: what should be changed may have been, so look before you repeat it, or ask for less at "
-        "once\"}\n";
+        "{\"type\":\"urn:shardgate:problem:unknown\",\"title\":\"outcome "
+        "unknown\",\"status\":504,\"code\":\"unknown\",\"detail\":\"the response was dropped, because this "
+        "node's response buffers are full. The change may have been made, so check before you repeat the "
+        "request, or ask for less at once\"}\n";
     bytes_release(&a->content);
     bytes_set(&a->content, span_str(lost));
     a->type = "application/problem+json";

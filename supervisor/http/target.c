@@ -32,7 +32,7 @@ static bool unescape(struct span s, bool is_argument, struct arena *a, struct sp
             i += 2;
         }
         if (to[n] < ' ' || to[n] == 0x7f) {
-            return refuse(why, "the URL contains a control character");
+            return refuse(why, "the URL contains a control character. Remove it");
         }
     }
     *out = span_of(to, n);
@@ -88,7 +88,7 @@ static bool read_args(struct span query, struct arena *a, struct http_target *ou
         }
         for (size_t i = 0; i < out->args_count; i++) {
             if (span_eq(out->args[i].name, arg->name)) {
-                return refuse(why, "the query string has the same argument twice");
+                return refuse(why, "the query string has the same argument twice. Give each argument once");
             }
         }
         out->args_count++;

@@ -42,7 +42,8 @@ static void on_answered(struct task *t)
     struct arena a = ARENA_INIT;
     struct reply r;
     if (reply_decode(span_bytes(&q->reply), &a, &r) != SG_OK) {
-        r = (struct reply){.err = SG_UNKNOWN, .text = span_str("cannot read the node's response")};
+        r = (struct reply){.err = SG_UNKNOWN,
+                           .text = span_str("cannot read the node's response. Try another node")};
     }
     q->done(q->visit, &r, q->number);
     arena_release(&a);

@@ -226,7 +226,7 @@ static void write_batch_header(struct reading *r, const json_t *o, bool has_offs
     }
     if ((moov_batch_of(record) == &moov_iat) != (b->layout == &moov_iat)) {
         moov_fail(&r->json, "standardEntryClassCode",
-                  "IAT batches belong in IATBatches, and all others in batches");
+                  "IAT batches must be in the list IATBatches, and all other batches in the list batches");
     }
     b->layout = moov_batch_of(record);
     memcpy(b->header, record, sizeof b->header);

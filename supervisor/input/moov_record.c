@@ -38,7 +38,8 @@ const json_t *moov_get(struct moov_reader *r, const json_t *o, const char *key)
         }
         if (found != NULL && !json_equal(found, value)) {
             moov_fail(r, key,
-                      "this key occurs twice, in different cases and with different values. Remove one");
+                      "this key occurs twice, in different upper and lower case and with different values. "
+                      "Remove one");
         }
         found = value;
     }
@@ -238,7 +239,7 @@ void moov_record(struct moov_reader *r, char type, const struct moov_field *fiel
     /* A record is far larger than the "1," that could stand for it in a list. */
     if (o != NULL && !json_is_object(o)) {
         moov_fail(r, fields[0].name,
-                  "expected an object with this field, but found another kind of JSON value");
+                  "expected a JSON object that contains this field, but found another kind of value");
     }
     for (const struct moov_field *f = fields; f->name != NULL; f++) {
         put_field(r, f, o);

@@ -51,7 +51,7 @@ enum sg_err disk_measure(const char *dir, uint64_t for_ms, size_t count, struct 
     (void)snprintf(path, sizeof path, "%s/flush-%ld.tmp", dir, (long)getpid());
     int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0) {
-        err = failed(dir, "cannot create a file", why, why_size);
+        err = failed(dir, "cannot create a test file", why, why_size);
         goto out;
     }
     (void)unlink(path); /* Nothing stays, whatever happens. */

@@ -17,7 +17,7 @@
 #define REMOVED_COUNT 64
 #define PEERS_GUESTS (PEER_STRANGERS_MAX + NODES_MAX)
 #define PEERS_MEMBER_ADDRESS "node address"
-#define PEERS_NO_MEMBER "this cluster has no member with the node name in the certificate"
+#define PEERS_NO_MEMBER "the certificate names a node that is not a member of this cluster"
 #define PEERS_OTHER_NODE \
     "a different node responds at this peer's address. Check the addresses under nodes in the node file"
 

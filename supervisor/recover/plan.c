@@ -282,8 +282,9 @@ static json_t *group_json(struct planning *p, uint64_t group, const uint64_t *vo
     const char *name = group == 0             ? "catalog"
                        : group == AUDIT_GROUP ? "audit trail"
                                               : aba_text((struct aba){(uint32_t)group}, aba);
-    const char *why = arena_printf(&p->arena, "%s has the latest entry: %" PRIu64 " of term %" PRIu64,
-                                   h->node, c->group.last, c->group.last_term);
+    const char *why =
+        arena_printf(&p->arena, "%s has the most recent data: Raft log entry %" PRIu64 " of term %" PRIu64,
+                     h->node, c->group.last, c->group.last_term);
     const char *lost =
         is_whole ? "nothing"
         : h->is_stopped

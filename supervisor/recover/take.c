@@ -66,10 +66,10 @@ static enum sg_err look(struct taking *t)
         err = judged(t, err);
     }
     if (err == SG_OK && log_distrust_get(t->kv, t->txn, id, &at, &why) != SG_NOTFOUND) {
-        note_damage(t, "it does not believe its rows, and waits for those of others");
+        note_damage(t, "the replica's data is damaged, and is being copied from the other replicas");
     }
     if (err == SG_OK && log_loss_get(t->kv, t->txn, id, &loss) != SG_NOTFOUND) {
-        note_damage(t, "it has lost its log, and waits for that of others");
+        note_damage(t, "the replica's Raft log was damaged, and is being copied from the other replicas");
     }
     return err;
 }
@@ -102,7 +102,7 @@ static enum sg_err put_rows(struct taking *t)
     }
     kv_cursor_release(&c);
     if (err == SG_NOTFOUND && t->applied.has_set && set != t->applied.set) {
-        note_damage(t, "rows are missing or too many");
+        note_damage(t, "the replica's stored data has missing or extra records");
     }
     return err == SG_NOTFOUND ? SG_OK : err;
 }
@@ -116,7 +116,8 @@ static enum sg_err put_entries(struct taking *t)
         uint8_t index[8];
         err = log_get(t->kv, t->txn, t->group.id, i, &e);
         if (err != SG_OK) {
-            note_damage(t, err == SG_NOTFOUND ? "an entry of its log is missing" : kv_damage());
+            note_damage(t,
+                        err == SG_NOTFOUND ? "an entry of the replica's Raft log is missing" : kv_damage());
             err = judged(t, err);
             break;
         }
@@ -300,7 +301,7 @@ static enum sg_err begin(const struct take_options *o, struct kv *kv, struct kv_
     enum sg_err err = read_owner(kv, txn, &out->head);
     if (err != SG_OK) {
         (void)snprintf(why, why_size, "%s: %s", kv->name,
-                       err == SG_NOTFOUND ? "no node has run on it yet" : kv_damage());
+                       err == SG_NOTFOUND ? "no node has used this data directory yet" : kv_damage());
         return err;
     }
     err = judge_catalog(kv, txn, o->keys, why, why_size);

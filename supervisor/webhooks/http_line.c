@@ -89,7 +89,7 @@ static void note_error(struct http_line *l, CURLcode code)
         return;
     }
     (void)snprintf(why, sizeof l->reply->why, "%.180s",
-                   l->is_too_large       ? "the response is too large for this node to accept"
+                   l->is_too_large ? "the webhook receiver's response is too large for this node to accept"
                    : l->error[0] != '\0' ? l->error
                                          : curl_easy_strerror(code));
     for (char *p = why; *p != '\0'; p++) {

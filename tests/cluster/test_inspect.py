@@ -147,7 +147,7 @@ def test_a_bad_day_live_and_from_the_disk():
         has_line(text, r"leader       unknown \(read from the disk of n1, term \d+\)")
         has_line(text, r"n1 +voter +\d+ +\d+ +- +\d+ +- +\d+ +\d+\.\d KiB +this disk")
         has_line(text, r"1 +\w+ +\$0\.00 +\$2,002,510\.28 .*only the running leader knows.*Last alert on .*drop_dir.*")
-        has_line(text, r"A disk cannot know who leads now, .*")
+        has_line(text, r"This was read from a disk, so it cannot show the current leader, .*")
 
 
 def test_files_that_an_operator_holds():

@@ -33,7 +33,7 @@ def test_replicas_and_nodes_move_under_load():
             same(replicas(c, A), ["n2", "n3", "n4"], "replicas after the move")
             n1.wait_log("replica.removed")
             again = c.run("replica", "move", A, "--from", "n1", "--to", "n4", to=[n1]).stdout
-            same(again, "already done: nothing was changed\n", "the same again")
+            same(again, "the requested state was already reached, so nothing was changed\n", "the same again")
             refused = c.cli("replica", "remove", A, "n4")
             same(refused.returncode, 4, f"status of a removal that lowers what may fail: {refused.stderr}")
 

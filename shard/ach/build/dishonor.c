@@ -104,7 +104,9 @@ static enum sg_err answer_of(const struct settings *s, const struct command_item
     uint8_t *entry = records + ACH_RECORD_SIZE;
     uint8_t kind = entry[ED_CODE_AT];
     if (kind < '2' || kind > '5' || entry[ED_CODE_AT + 1] != (i->side == SIDE_DEBIT ? '6' : '1')) {
-        return text_fail(why, why_size, "the entry does not have a return transaction code");
+        return text_fail(why, why_size,
+                         "the entry cannot be answered, because its transaction code is not that of a "
+                         "return. Ask your bank to answer it");
     }
     *out = (struct transfer){
         .routing_number = s->shard.routing_number,

@@ -31,7 +31,8 @@ static void admit_to_shard(const struct settings *s, const struct transfer *t, s
     }
     if (t->from_file && !ach_intake_is_payment(t->id)) {
         rejection_add(r, FIELD_ID,
-                      "id: an entry of a NACHA file needs the file's ID, followed by its place there");
+                      "id: an entry of a NACHA file must have the ID FILE-N: the file's ID, a dash, and the "
+                      "entry's number in the file");
     }
     if (s->level >= LEVEL_MICRO_ADMIT) {
         ach_micro_debit_check(t, r);

@@ -131,8 +131,9 @@ static enum sg_err named_check(const struct shard_settings *s, const char *key, 
         }
         if (k == s->originators_count) {
             char name[NAME_SIZE_MAX + 1];
-            (void)snprintf(why, why_size, "%s: %s is not an originator of this shard", key,
-                           span_cstr(named[i], name, sizeof name));
+            (void)snprintf(why, why_size,
+                           "%s: %s is not an originator of this shard. Add it to the shard's originators",
+                           key, span_cstr(named[i], name, sizeof name));
             return SG_INVALID;
         }
     }
@@ -240,7 +241,8 @@ static enum sg_err header_check(const struct settings *settings, char *why, size
     };
     if (s->routing_number.n == 0 || s->routing_number.n > ABA_MAX ||
         aba_check_digit(s->routing_number.n / 10) != s->routing_number.n % 10) {
-        return text_fail(why, why_size, "routing_number: the check digit is wrong");
+        return text_fail(why, why_size,
+                         "routing_number: the check digit is wrong. Check the number with the bank");
     }
     if (s->odfi.n != 0 &&
         (s->odfi.n != BH_ODFI_SIZE || !text_is_digits(s->odfi) || text_is_blank_or_zero(s->odfi))) {

@@ -44,7 +44,9 @@ static void belongs_check(const struct settings *s, const struct transfer *t, st
     }
     if (!is_shard_originator(s, t->originator)) {
         char name[NAME_SIZE_MAX + 1];
-        rejection_add(r, FIELD_ORIGINATOR, "originator: %s is not an originator of this routing number",
+        rejection_add(r, FIELD_ORIGINATOR,
+                      "originator: %s is not an originator of this routing number. Check the name, or add it "
+                      "to the shard's originators",
                       span_cstr(t->originator, name, sizeof name));
     }
 }
@@ -64,7 +66,8 @@ static void entry_check(uint32_t level, const struct transfer *t, struct rejecti
 {
     bool is_reversal = text_is_upper(t->entry_description, "REVERSAL");
     if (t->rdfi.n == 0 || t->rdfi.n > ABA_MAX || aba_check_digit(t->rdfi.n / 10) != t->rdfi.n % 10) {
-        rejection_add(r, FIELD_RDFI, "rdfi: the check digit is wrong");
+        rejection_add(r, FIELD_RDFI,
+                      "rdfi: the check digit is wrong. Check the receiving bank's routing number");
     }
     if (ach_transaction_code(t) == 0 && !rejection_has(r, FIELD_SIDE)) {
         rejection_add(r, FIELD_ACCOUNT_TYPE,
@@ -222,7 +225,8 @@ static void size_check(const struct settings *s, const struct transfer *t, struc
 {
     if (t->trace_sequence != 0 && s->shard.balanced) {
         rejection_add(r, FIELD_TRACE_SEQUENCE,
-                      "trace_sequence: a payment in a balanced file cannot keep its trace number");
+                      "trace_sequence: a payment in a balanced file cannot keep its trace number. Submit it "
+                      "without trace_sequence");
     }
     size_t lines = FRAME_LINES + 1 + t->addenda_count + (s->shard.balanced ? 1 : 0);
     size_t filled = (lines + ACH_BLOCKING_FACTOR - 1) / ACH_BLOCKING_FACTOR * ACH_BLOCKING_FACTOR;

@@ -144,7 +144,7 @@ static enum sg_err taken(struct apply *a, struct hook_row *row)
 static enum sg_err failing(struct apply *a, struct hook_row *row, struct span reason)
 {
     if (row->failing_ms != 0) {
-        return apply_same(a, "the webhook is already marked as failing");
+        return apply_same(a, "the webhook is already marked as failing, so nothing changed");
     }
     row->failing_ms = a->command->time_ms;
     row->why = reason;
@@ -196,7 +196,9 @@ enum sg_err apply_hook(struct apply *a)
     struct hook_row row;
     enum sg_err err = state_hook(a->rows, c->hook.name, a->arena, &row);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "this routing number has no webhook named " SPAN_FMT,
+        return apply_refuse(a, SG_NOTFOUND,
+                            "this routing number has no webhook named " SPAN_FMT
+                            ". List the webhooks with 'shardgate webhooks list'",
                             SPAN_ARG(c->hook.name));
     }
     if (err != SG_OK) {
@@ -205,7 +207,9 @@ enum sg_err apply_hook(struct apply *a)
     bool moves = c->hook.step == HOOK_TAKEN || c->hook.step == HOOK_GIVEN_UP;
     if (moves && (c->hook.from != row.cursor || c->hook.to <= c->hook.from ||
                   c->hook.to >= a->counters.next_event)) { /* A person has reset it meanwhile. */
-        return apply_refuse(a, SG_CONFLICT, "the webhook's position has changed to event %" PRIu64,
+        return apply_refuse(a, SG_CONFLICT,
+                            "the webhook was reset to event %" PRIu64
+                            " in the meantime, so the progress of the earlier delivery was not recorded",
                             row.cursor);
     }
     switch (c->hook.step) {

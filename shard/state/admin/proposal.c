@@ -67,7 +67,9 @@ static enum sg_err judge_screen(struct apply *a, const struct command *act, bool
         return err;
     }
     return err == SG_NOTFOUND
-               ? apply_refuse(a, SG_NOTFOUND, "this routing number has no payment with this ID")
+               ? apply_refuse(
+                     a, SG_NOTFOUND,
+                     "this routing number has no payment with this ID. Check the ID and the routing number")
                : apply_refuse(a, SG_CONFLICT, "there is nothing to propose because the payment is %s",
                               transfer_state_name(row.state));
 }
@@ -159,7 +161,10 @@ static enum sg_err find_open(struct apply *a, enum proposal_state wanted, struct
     enum sg_err err = store_get_proposal(a->rows, c->proposal, a->arena, row);
     *is_open = false;
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "there is no proposal %" PRIu64, c->proposal);
+        return apply_refuse(a, SG_NOTFOUND,
+                            "there is no proposal %" PRIu64
+                            ". List the proposals with 'shardgate proposals list'",
+                            c->proposal);
     }
     if (err != SG_OK) {
         return err;
@@ -234,7 +239,8 @@ enum sg_err apply_approved(struct apply *a, enum sg_err (*kind)(struct apply *a)
     bytes_release(&act);
     if (!is_same) {
         return apply_refuse(a, SG_REFUSED,
-                            "this command does not match the proposal, so it was not carried out");
+                            "this command does not match the proposal, so it was not carried out. Reject the "
+                            "proposal, and propose the command again");
     }
     err = kind(a);
     /* What is refused today may be done tomorrow: the proposal waits on. */

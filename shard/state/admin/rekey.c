@@ -40,9 +40,9 @@ static enum sg_err judge_left_out(struct apply *a, const char **why)
             is_there = err == SG_OK;
             err = err == SG_NOTFOUND ? SG_OK : err;
         }
-        *why = is_there
-                   ? "a payment is missing from the group of payments to re-encrypt, so the step was ignored"
-                   : *why;
+        *why = is_there ? "one step of the background re-encryption was ignored, because it left out a "
+                          "payment. No payment was changed"
+                        : *why;
     }
     return err;
 }
@@ -53,10 +53,12 @@ static const char *judge(const struct apply *a)
     uint64_t done = c->rekey.key > a->counters.key ? 0 : a->counters.rekeyed;
     uint64_t last = c->rekey.key > a->counters.key ? a->counters.next_seq - 1 : a->counters.rekey_last;
     if (c->rekey.key < a->counters.key) {
-        return "a newer encryption key is in use, so this re-encryption step was ignored";
+        return "one step of the background re-encryption was ignored, because a newer key is now in use. No "
+               "payment was changed";
     }
     if (c->rekey.after != done || c->rekey.ciphers_count > last - done) {
-        return "these are not the next payments to re-encrypt, so the step was ignored";
+        return "one step of the background re-encryption was ignored, because it arrived out of order. No "
+               "payment was changed";
     }
     for (size_t i = 0; i < c->rekey.ciphers_count; i++) {
         struct span s = c->rekey.ciphers[i];
@@ -64,7 +66,8 @@ static const char *judge(const struct apply *a)
             continue;
         }
         if (keyring_number(s) != c->rekey.key || s.n > CIPHER_OVERHEAD_BYTES + TRANSFER_CIPHER_SIZE_MAX) {
-            return "the re-encrypted data names another key or is too long, so the step was ignored";
+            return "one step of the background re-encryption was ignored, because its data has the wrong key "
+                   "or size. No payment was changed";
         }
     }
     return NULL;

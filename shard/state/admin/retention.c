@@ -402,7 +402,7 @@ static enum sg_err note_export(struct apply *a)
     }
     if (now->file <= known->file && now->event <= known->event && now->inbound <= known->inbound &&
         now->item <= known->item) {
-        return apply_same(a, "an earlier archive already covers these records");
+        return apply_same(a, "an earlier archive already covers these records, so nothing changed");
     }
     known->file = now->file > known->file ? now->file : known->file;
     known->event = now->event > known->event ? now->event : known->event;
@@ -424,7 +424,7 @@ enum sg_err apply_expire(struct apply *a)
     }
     enum sg_err err = state_settings(a->rows, a->command->level, a->arena, &s);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet");
+        return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet. Try again");
     }
     if (err != SG_OK) {
         return err;
@@ -444,8 +444,11 @@ enum sg_err apply_expire(struct apply *a)
     if (err == SG_OK && x.left > 0) {
         err = items_expire(a, x.before_ms, may_go(&a->counters, &s).item, &x.left);
     }
-    return err != SG_OK || a->has_effect ? err
-                                         : apply_same(a, "nothing older than %u days can be removed", x.days);
+    return err != SG_OK || a->has_effect
+               ? err
+               : apply_same(
+                     a, "retention removed no data, because nothing older than %u days can be removed yet",
+                     x.days);
 }
 
 /* --- For an archive --------------------------------------------------------------------- */

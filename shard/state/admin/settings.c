@@ -80,7 +80,8 @@ enum sg_err apply_settings(struct apply *a)
             (unsigned long long)s.version, (unsigned long long)current);
     }
     if (s.version == current) {
-        return apply_same(a, "settings version %llu is already in use", (unsigned long long)current);
+        return apply_same(a, "settings version %llu is already in effect, so nothing changed",
+                          (unsigned long long)current);
     }
     err = hold_settings(a, &s);
     err = err == SG_OK ? note_waiting(a, &s) : err;

@@ -81,9 +81,11 @@ enum sg_err apply_take(struct apply *a, struct file_row *f)
     }
     enum sg_err err = facts_refuse_file(a, ACTION_TAKE, f, &why);
     if (f->is_withdrawn || f->is_stopped) {
-        why = "it has a payment that is no longer allowed. Take the file that replaces it";
+        why = "it has a payment that is no longer allowed, so a new file replaces it. Take that file instead "
+              "('shardgate files list')";
     } else if (f->cancel_wanted) {
-        why = "its staged copy is being withdrawn from the bank's server. Wait until that has ended";
+        why = "Shardgate is still removing its undelivered copy from the bank's server. Try again when that "
+              "has finished";
     }
     if (err != SG_OK || why != NULL) {
         return err != SG_OK ? err : refuse(a, "take", f, why);

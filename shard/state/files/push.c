@@ -16,18 +16,18 @@ static const char *judge_pushing(const struct apply *a, const struct file_row *f
                                  const struct attempt_row *attempt)
 {
     if (!push_is_once(attempt)) {
-        return "an endpoint of class full (exactly-once delivery) does not need this step, because it "
-               "delivers by an atomic rename";
+        return "this step is only for endpoints without an atomic rename, and the file's endpoint has one "
+               "(class full)";
     }
     bool is_resend = a->command->level >= LEVEL_DROP_BOXES && a->command->file.again && attempt->pushed;
     if (is_resend && attempt->resends_count >= UPLOAD_RESENDS_MAX) {
-        return "this upload attempt has used all its automatic resends";
+        return "the file has been resent automatically as often as on_doubt: resend allows";
     }
     if (attempt->pushed && !is_resend) {
         return "this upload attempt already sent the file, and may only check whether the bank has it";
     }
     if (f->cancel_wanted) {
-        return "the file is being withdrawn";
+        return "the file is being canceled or withdrawn";
     }
     if (file_is_fenced(f)) {
         return "the file's upload is blocked, because it was stopped or taken for delivery by hand";
@@ -35,12 +35,12 @@ static const char *judge_pushing(const struct apply *a, const struct file_row *f
     if (attempt->promise == BANK_CLASS_HOLD || is_resend) {
         return f->state == FILE_STAGED && attempt->attempt == f->staged_attempt
                    ? NULL
-                   : "this upload attempt has no staged copy to deliver";
+                   : "this upload attempt has not written the file to the bank's staging directory yet";
     }
     /* As with STAGED: a claim of an older term must never become the token. */
     return f->state == FILE_CLAIMED && attempt->attempt == f->attempt && f->claim_term == a->term
                ? NULL
-               : "this is not the current leader's newest upload attempt for the file";
+               : "a newer upload attempt or a new leader has taken over the file";
 }
 
 /* From here on one push of this attempt may reach the bank, at any time, and none but that one.
@@ -99,7 +99,7 @@ enum sg_err cancel_staged(struct apply *a, struct file_row *f)
         return file_want_cancel(a, f, a->command->file.reason);
     }
     if (f->cancel_wanted) {
-        return apply_same(a, "the file is already being canceled");
+        return apply_same(a, "the file is already being canceled, so nothing changed");
     }
     if (file_is_acknowledged(f)) {
         return answer_refuse(a, f, "cancel");

@@ -113,7 +113,9 @@ enum sg_err apply_recorded_answer(struct apply *a)
     }
     enum sg_err err = store_get_file(a->rows, c->answer.file, a->arena, &f);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "there is no file %" PRIu64, c->answer.file);
+        return apply_refuse(a, SG_NOTFOUND,
+                            "there is no file %" PRIu64 ". List the files with 'shardgate files list ABA'",
+                            c->answer.file);
     }
     const struct fact_reader r = fact_reader_of(a, &s);
     a->result.file = c->answer.file;

@@ -399,7 +399,8 @@ static enum sg_err step(struct apply *a, struct file_row *f)
     enum sg_err err = begun_get(a->rows, f->seal.file, a->arena, &b);
     if (err == SG_NOTFOUND || (err == SG_OK && b.place != a->command->requeue.from)) {
         return apply_refuse(a, SG_CONFLICT,
-                            "this requeue step is out of order, and was ignored. It changed no payment");
+                            "one step of requeuing a file's payments arrived out of order, and was ignored. "
+                            "No payment was changed");
     }
     struct requeuer q;
     const char *why = NULL;
@@ -434,7 +435,9 @@ enum sg_err apply_requeue(struct apply *a)
     size_t left = 0;
     enum sg_err err = store_get_file(a->rows, c->requeue.file, a->arena, &f);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "there is no file %" PRIu64, c->requeue.file);
+        return apply_refuse(a, SG_NOTFOUND,
+                            "there is no file %" PRIu64 ". List the files with 'shardgate files list ABA'",
+                            c->requeue.file);
     }
     a->result.file = c->requeue.file;
     if (err != SG_OK || c->requeue.is_step) {

@@ -753,9 +753,9 @@ enum sg_err apply_seal_step(struct apply *a)
     uint32_t from = !is_there ? 0 : names ? d.members_count : d.judged_count + d.marked_count;
     if (err == SG_NOTFOUND ||
         (err == SG_OK && (!is_there || from != c->seal_step.from || (names && (is_named || d.dropped))))) {
-        return apply_refuse(
-            a, SG_CONFLICT,
-            "this sealing step is out of order, and was ignored. It changed no file or payment");
+        return apply_refuse(a, SG_CONFLICT,
+                            "one step of building a large file arrived out of order, and was ignored. No "
+                            "file or payment was changed");
     }
     if (err != SG_OK || d.dropped) {
         return err == SG_OK ? clear_draft(a, &d) : err;

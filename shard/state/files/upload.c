@@ -71,12 +71,12 @@ static enum sg_err judge_staged(struct apply *a, const struct file_row *f, const
     /* A claim of an older term is garbage once a newer leader acts: it may be
      * removed at the bank at any time, so it must never become the token. */
     if (f->claim_term != a->term) {
-        *why = "the upload attempt started in an older Raft term, before the last leader election";
+        *why = "the upload attempt was started under an earlier leader";
         return SG_OK;
     }
     bool is_sent;
     enum sg_err err = encrypted_is_sent(a, f, c->file.size_bytes, &c->file.sha256, &is_sent);
-    *why = is_sent ? NULL : "the staged copy differs from the sealed file";
+    *why = is_sent ? NULL : "the copy in the bank's staging directory differs from the file that was built";
     return err;
 }
 
@@ -85,7 +85,9 @@ static enum sg_err apply_staged(struct apply *a, struct file_row *f)
     struct attempt_row attempt;
     uint64_t number = a->command->file.attempt;
     if (f->state == FILE_STAGED && number == f->staged_attempt) {
-        return apply_same(a, "upload attempt %" PRIu64 " is already staged", number);
+        return apply_same(
+            a, "upload attempt %" PRIu64 " has already written the file to the bank's staging directory",
+            number);
     }
     if (f->state != FILE_CLAIMED || file_is_fenced(f)) {
         return upload_refuse(a, f, "record the staged copy");
@@ -147,10 +149,10 @@ static enum sg_err apply_uploaded(struct apply *a, struct file_row *f)
         return upload_refuse(a, f, "record the upload");
     }
     if (number != f->staged_attempt) {
-        return apply_refuse(
-            a, SG_CONFLICT,
-            "cannot record the upload: the staged copy belongs to another upload attempt, %" PRIu64,
-            f->staged_attempt);
+        return apply_refuse(a, SG_CONFLICT,
+                            "cannot record the upload: the copy in the bank's staging directory belongs to "
+                            "another upload attempt, %" PRIu64,
+                            f->staged_attempt);
     }
     struct attempt_row attempt;
     enum sg_err err = file_get_attempt(a, f, number, &attempt);
@@ -304,8 +306,11 @@ static enum sg_err apply_file_cancel(struct apply *a, struct file_row *f)
     case FILE_STAGED:
         return cancel_staged(a, f);
     case FILE_UPLOADED:
-        return apply_refuse(a, SG_CONFLICT, "too late: file " SPAN_FMT " is already at the bank",
-                            SPAN_ARG(f->seal.name));
+        return apply_refuse(
+            a, SG_CONFLICT,
+            "too late: file " SPAN_FMT
+            " is already at the bank. To take its payments back, use 'shardgate files reverse FILE'",
+            SPAN_ARG(f->seal.name));
     case FILE_HOLD:
         return apply_refuse(a, SG_CONFLICT,
                             "file " SPAN_FMT
@@ -442,7 +447,9 @@ enum sg_err apply_file(struct apply *a)
     }
     enum sg_err err = store_get_file(a->rows, number, a->arena, &f);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "there is no file %" PRIu64, number);
+        return apply_refuse(a, SG_NOTFOUND,
+                            "there is no file %" PRIu64 ". List the files with 'shardgate files list ABA'",
+                            number);
     }
     if (err != SG_OK) {
         return err;

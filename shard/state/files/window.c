@@ -75,9 +75,9 @@ enum sg_err apply_close(struct apply *a)
         return err;
     }
     if (!is_file_day(processing_day)) {
-        return apply_refuse(
-            a, SG_INVALID,
-            "the window was not closed, because its processing date is not in the years 2000 to 2099");
+        return apply_refuse(a, SG_INVALID,
+                            "the window was not closed, because its processing date is not in the years 2000 "
+                            "to 2099. Check the leader's clock");
     }
     if (a->counters.settings_version == 0) {
         return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet. Try again");
@@ -189,17 +189,19 @@ enum sg_err apply_window_done(struct apply *a)
     bool any = false;
     enum sg_err err = store_get_window(a->rows, id, &row);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "window %s was not closed, so it cannot be marked as sealed",
-                            apply_window_text(a, id));
+        return apply_refuse(
+            a, SG_NOTFOUND,
+            "cannot record that the files of window %s are built, because the window has not closed",
+            apply_window_text(a, id));
     }
     if (err != SG_OK) {
         return err;
     }
     if (row.state == WINDOW_SEALED) {
-        return apply_same(a, "window %s is already sealed", apply_window_text(a, id));
+        return apply_same(a, "all files of window %s are already built", apply_window_text(a, id));
     }
     if (row.state != WINDOW_CLOSED) {
-        return apply_refuse(a, SG_CONFLICT, "window %s is %s, so it cannot be marked as sealed",
+        return apply_refuse(a, SG_CONFLICT, "window %s is %s, so its files cannot be recorded as built",
                             apply_window_text(a, id), window_state_name(row.state));
     }
     err = store_get_window_settings(a->rows, &row, a->command->level, a->arena, &settings);
@@ -221,10 +223,10 @@ enum sg_err apply_window_done(struct apply *a)
         return err;
     }
     if (any) {
-        return apply_refuse(
-            a, SG_CONFLICT,
-            "window %s has payments that are not in a file yet, so it cannot be marked as sealed",
-            apply_window_text(a, id));
+        return apply_refuse(a, SG_CONFLICT,
+                            "cannot record that the files of window %s are built, because some of its "
+                            "payments are not in a file yet",
+                            apply_window_text(a, id));
     }
     return finish_window(a, &row);
 }

@@ -21,7 +21,9 @@ enum sg_err apply_rollback_found(struct apply *a)
     struct upload_marker marker;
     bool is_known = false;
     if (!marker_parse(arena_cstr(a->arena, a->command->review.reason), &marker)) {
-        return apply_refuse(a, SG_INVALID, "cannot check the upload marker: its name is invalid");
+        return apply_refuse(a, SG_INVALID,
+                            "cannot check an upload marker (a file in staging_dir that records an upload), "
+                            "because its name is invalid");
     }
     enum sg_err err = rollback_get(a->rows, &row);
     err = err == SG_OK ? rollback_knows(a->rows, &marker, &is_known) : err;
@@ -29,7 +31,8 @@ enum sg_err apply_rollback_found(struct apply *a)
         return err;
     }
     if (is_known || row.phase != ROLLBACK_NONE) {
-        return apply_same(a, "the upload marker is already accounted for");
+        return apply_same(a, "the shard already knows the upload that this marker file in staging_dir "
+                             "records, so nothing changed");
     }
     row = (struct rollback_row){.generation = row.generation,
                                 .phase = ROLLBACK_FOUND,
@@ -122,7 +125,8 @@ enum sg_err apply_rollback_step(struct apply *a)
     struct command due;
     enum sg_err err = rollback_next(a->rows, &due);
     if (err == SG_NOTFOUND) {
-        return apply_same(a, "no step of a recovery is due");
+        return apply_same(
+            a, "the shard is not at a step of its recovery from an old copy of its data, so nothing changed");
     }
     err = err == SG_OK ? rollback_get(a->rows, &row) : err;
     if (err != SG_OK) {

@@ -257,10 +257,11 @@ enum sg_err hold_refuse_close(struct apply *a, const struct window_id *id, bool 
     }
     *refused = err == SG_OK && other != NULL && !is_held;
     return !*refused ? err
-                     : apply_refuse(a, SG_CONFLICT,
-                                    "window %s is on hold, and this close would send its payments. Close it "
-                                    "with --window %s, which keeps its files on hold, or release it first",
-                                    other, other);
+                     : apply_refuse(
+                           a, SG_CONFLICT,
+                           "window %s is on hold, and a manual cutoff now would send its payments anyway. To "
+                           "keep its files on hold, add --window %s. To send them, release the window first",
+                           other, other);
 }
 
 /* The bank has the payments, and waits for their totals alone. */
@@ -339,9 +340,9 @@ bool hold_is_unseen(const struct apply *a, uint64_t index)
 
 enum sg_err hold_refuse_unseen(struct apply *a)
 {
-    return apply_refuse(
-        a, SG_REFUSED,
-        "a new hold was placed after this proposal was made. Reject the proposal, and propose it again");
+    return apply_refuse(a, SG_REFUSED,
+                        "a new hold was placed after the release was proposed, so the proposal no longer "
+                        "applies. Reject it, and propose the release again");
 }
 
 /* --- Holding ---------------------------------------------------------------------------------- */
@@ -364,7 +365,11 @@ static enum sg_err judge_file(struct apply *a, uint64_t number, struct file_row 
     *good = false;
     enum sg_err err = store_get_file(a->rows, number, a->arena, f);
     if (err != SG_OK) {
-        return err == SG_NOTFOUND ? apply_refuse(a, SG_NOTFOUND, "there is no file %" PRIu64, number) : err;
+        return err == SG_NOTFOUND ? apply_refuse(a, SG_NOTFOUND,
+                                                 "there is no file %" PRIu64
+                                                 ". List the files with 'shardgate files list ABA'",
+                                                 number)
+                                  : err;
     }
     if (f->totals_of != 0) {
         return apply_refuse(a, SG_INVALID,
@@ -480,7 +485,10 @@ enum sg_err apply_suspend(struct apply *a)
     enum sg_err err = judge_names(a, h.window, stream, &good);
     if (err == SG_OK && !good) {
         return h.is_shard
-                   ? apply_refuse(a, SG_NOTFOUND, "the shard has no stream " SPAN_FMT, SPAN_ARG(stream))
+                   ? apply_refuse(a, SG_NOTFOUND,
+                                  "the shard has no stream " SPAN_FMT
+                                  ". 'shardgate config export' lists its streams",
+                                  SPAN_ARG(stream))
                    : apply_refuse(a, SG_NOTFOUND,
                                   "the shard has no window %s. Name one of its windows, or omit --window to "
                                   "hold the next one",

@@ -209,7 +209,9 @@ static enum sg_err refuse_file(struct apply *a, uint64_t number)
     bool is_held = false;
     enum sg_err err = store_get_file(a->rows, number, a->arena, &f);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "there is no file %" PRIu64, number);
+        return apply_refuse(a, SG_NOTFOUND,
+                            "there is no file %" PRIu64 ". List the files with 'shardgate files list ABA'",
+                            number);
     }
     err = err == SG_OK ? state_file_is_held(a->rows, &f, &is_held) : err;
     if (err != SG_OK) {
@@ -256,7 +258,9 @@ static enum sg_err release_shard(struct apply *a)
         return stream.n == 0
                    ? apply_refuse(a, SG_NOTFOUND, "the shard is not on hold%s",
                                   has_parts ? " as a whole. Name the held stream with --stream" : "")
-                   : apply_refuse(a, SG_NOTFOUND, "stream " SPAN_FMT " has no hold of its own",
+                   : apply_refuse(a, SG_NOTFOUND,
+                                  "stream " SPAN_FMT " was not put on hold separately. If the whole shard is "
+                                  "on hold, release it without --stream",
                                   SPAN_ARG(stream));
     }
     return hold_is_unseen(a, h->index) ? hold_refuse_unseen(a) : end_shard(a, h);

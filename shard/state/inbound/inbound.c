@@ -268,10 +268,10 @@ static const char *judge_piece(const struct apply *a, const struct inbound_row *
     uint64_t wanted = left < INBOUND_PIECE_BYTES ? left : INBOUND_PIECE_BYTES;
     if (f->state != INBOUND_FETCHING || c->inbound.from != f->stored_bytes || left == 0 ||
         !is_equal(&f->sha256, &c->inbound.sha256)) {
-        return "the data is not the next piece of a file that is being downloaded";
+        return "the data is not the next part of any download in progress";
     }
     if (key < a->counters.key) {
-        return "a newer encryption key is in use than the one that encrypted the piece";
+        return "the data was encrypted with a key that has since been replaced";
     }
     return c->inbound.data.n == wanted + (key == 0 ? 4 : CIPHER_OVERHEAD_BYTES)
                ? NULL
@@ -283,7 +283,7 @@ static enum sg_err piece(struct apply *a, struct inbound_row *f)
     const struct command *c = a->command;
     const char *why = judge_piece(a, f);
     if (is_equal(&f->sha256, &c->inbound.sha256) && c->inbound.from < f->stored_bytes) {
-        return apply_same(a, "the piece is already stored, so the inbound file is unchanged");
+        return apply_same(a, "this part of the inbound file is already stored, so nothing changed");
     }
     if (why != NULL) {
         return apply_refuse(a, SG_CONFLICT, "cannot store a piece of the inbound file: %s", why);
@@ -438,7 +438,10 @@ enum sg_err apply_inbound(struct apply *a)
     }
     enum sg_err err = state_inbound(a->rows, c->inbound.number, a->arena, &f);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "there is no inbound file %" PRIu64, c->inbound.number);
+        return apply_refuse(a, SG_NOTFOUND,
+                            "there is no inbound file %" PRIu64
+                            ". List the files with 'shardgate inbound list ABA'",
+                            c->inbound.number);
     }
     if (err != SG_OK) {
         return err;
@@ -866,8 +869,8 @@ enum sg_err apply_rekey_inbound(struct apply *a)
                    c->rekey.data.n == piece_size(&f, c->rekey.from) + CIPHER_OVERHEAD_BYTES;
     if (!is_next) {
         return apply_refuse(a, SG_CONFLICT,
-                            "this is not the next piece of an inbound file to re-encrypt with key %u, so the "
-                            "step was ignored",
+                            "one step of re-encrypting an inbound file with key %u arrived out of order, and "
+                            "was ignored. The file is unchanged",
                             key);
     }
     struct state_key at = key_inbound_piece(f.number, c->rekey.from);

@@ -24,8 +24,8 @@ static bool is_harmless(struct span why)
 static const char *special_advice(const struct item_row *item)
 {
     if (item->dishonored_by != 0 && item->fault != ITEM_FAULT_NONE) {
-        return "your dishonor or contest is submitted ('shardgate returns show ABA N' names it). Resolve "
-               "this exception once that entry is at the bank";
+        return "your dishonor or contest has been submitted, and 'shardgate returns show ABA N' shows its "
+               "entry. Resolve this exception once that entry is at the bank";
     }
     if (item->item.kind == ITEM_DISHONORED && item->fault == ITEM_FAULT_UNKNOWN) {
         return "if your bank's return was correct, contest the dishonor within two banking days with "
@@ -66,10 +66,10 @@ const char *item_advice(const struct item_row *item)
                          item->fault != ITEM_FAULT_UNKNOWN;
     switch (is_of_payment && !can_be_accepted ? ITEM_FAULT_PERSON : item->fault) {
     case ITEM_FAULT_UNREADABLE:
-        return is_harmless(item->item.why)
-                   ? "there is nothing to book. Ask the bank to fix its files, or tolerate this error with "
-                     "the inbound_lenient setting"
-                   : "check the line in the file, ask the bank what it should say, and book that manually";
+        return is_harmless(item->item.why) ? "no money is affected. Ask the bank to fix the format of its "
+                                             "files, or tolerate this error with the inbound_lenient setting"
+                                           : "look at this line of the bank's file, ask the bank what it "
+                                             "should say, and record that in your own books";
     case ITEM_FAULT_UNKNOWN:
         return "search for the payment with 'shardgate transfers find --amount DOLLARS', or tell the bank "
                "that it is not yours";
@@ -94,10 +94,10 @@ const char *item_advice(const struct item_row *item)
     case ITEM_FAULT_PERSON:
         return "read the bank's message, and answer the bank directly";
     case ITEM_FAULT_REQUEUED:
-        return "this item is about the original payment, so the bank had it after all. If the requeued "
-               "payment must not be sent, stop it with 'shardgate transfers cancel ID' or 'shardgate files "
-               "cancel FILE'. If both have this trace number, ask the bank. Resolving with --as accepted "
-               "applies the item to the requeued payment";
+        return "the bank had the original payment after all, although it was requeued. To keep the requeued "
+               "payment from being sent, use 'shardgate transfers cancel ID' or 'shardgate files cancel "
+               "FILE'. If both have this trace number, ask the bank which it means. Resolving with --as "
+               "accepted applies the return or NOC to the requeued payment";
     case ITEM_FAULT_OFFSET:
     case ITEM_FAULT_NONE:
     case ITEM_FAULTS:
@@ -187,7 +187,7 @@ static enum sg_err apply_items(struct apply *a, struct inbound_row *f)
     uint64_t odd = 0;
     enum sg_err err = match_begin(&m, a, f->number, f->name);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet");
+        return apply_refuse(a, SG_UNAVAILABLE, "this routing number has no settings yet. Try again");
     }
     for (size_t i = 0; err == SG_OK && i < c->returns.items_count; i++) {
         err = apply_item(&m, &c->returns.items[i], &odd);
@@ -214,7 +214,10 @@ enum sg_err apply_returns(struct apply *a)
     struct inbound_row f;
     enum sg_err err = state_inbound(a->rows, c->returns.inbound, a->arena, &f);
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "there is no inbound file %" PRIu64, c->returns.inbound);
+        return apply_refuse(a, SG_NOTFOUND,
+                            "there is no inbound file %" PRIu64
+                            ". List the files with 'shardgate inbound list ABA'",
+                            c->returns.inbound);
     }
     if (err != SG_OK) {
         return err;
@@ -222,12 +225,15 @@ enum sg_err apply_returns(struct apply *a)
     bool is_next = c->returns.from == f.read.offset;
     if ((f.state != INBOUND_STORED && f.state != INBOUND_READING) || !is_next) {
         return apply_refuse(a, SG_CONFLICT,
-                            "inbound file %" PRIu64
-                            " was already read past that position, so the repeated step was ignored",
+                            "this part of inbound file %" PRIu64
+                            " was already processed, so it was not applied again",
                             f.number);
     }
     if (c->returns.upto.offset < f.read.offset || c->returns.upto.offset > f.size_bytes) {
-        return apply_refuse(a, SG_INVALID, "the read position is outside inbound file %" PRIu64, f.number);
+        return apply_refuse(a, SG_INVALID,
+                            "cannot process a part of inbound file %" PRIu64
+                            ", because that part lies beyond the end of the file",
+                            f.number);
     }
     err = apply_items(a, &f);
     if (err != SG_OK || a->result.err != SG_OK) {
@@ -294,7 +300,9 @@ static enum sg_err allow(struct apply *a, const struct item_row *item)
         return err;
     }
     if (!was_shut) {
-        return apply_same(a, "item %" PRIu64 " does not block an account, so there is nothing to unblock",
+        return apply_same(a,
+                          "return %" PRIu64 " has not blocked an account, so there is nothing to unblock. "
+                          "Check the item number with 'shardgate returns list'",
                           item->number);
     }
     struct span why = apply_text(a, a->command->decide.reason, REASON_SIZE_MAX);

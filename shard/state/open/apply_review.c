@@ -27,7 +27,7 @@ static enum sg_err review_file(struct apply *a)
     enum sg_err err = store_get_file(a->rows, c->review.number, a->arena, &f);
     err = err == SG_OK ? review_file_fate(a->rows, &f, c->review.money, a->arena, &fate) : err;
     if (err == SG_NOTFOUND || (err == SG_OK && fate == FATE_NOTHING)) {
-        return apply_same(a, "this file needs no action, so its upload was neither stopped nor resumed");
+        return apply_same(a, "all payments of this file may still be sent, so its upload was left as it is");
     }
     if (err != SG_OK) {
         return err;
@@ -73,7 +73,7 @@ static enum sg_err announce(struct apply *a)
     if (err != SG_NOTFOUND) {
         return err != SG_OK ? err
                : item.is_announced
-                   ? apply_same(a, "the open item is already announced by an event, so nothing changed")
+                   ? apply_same(a, "an event has already announced this open item, so nothing changed")
                    : tell_opened(a, &item);
     }
     err = rows_get(a->rows, key_span(&key), &notice);
@@ -104,7 +104,7 @@ static enum sg_err acknowledge(struct apply *a)
                    : err;
     }
     if (reason.n == 0) {
-        return apply_refuse(a, SG_INVALID, "an acknowledgment needs a reason (--reason)");
+        return apply_refuse(a, SG_INVALID, "acknowledging an open item needs a reason (--reason)");
     }
     if (item.kind == OPEN_ROLLED_BACK) {
         return apply_refuse(a, SG_CONFLICT,
@@ -133,7 +133,8 @@ static enum sg_err settle(struct apply *a)
     enum sg_err err = store_get_file(a->rows, a->command->review.number, a->arena, &f);
     if (err == SG_NOTFOUND ||
         (err == SG_OK && (!file_is_settling(&f) || file_first_day(&f).n > a->command->review.day.n))) {
-        return apply_same(a, "no entry of this file has settled, so there is nothing to record");
+        return apply_same(
+            a, "no entry of this file has reached its effective date, so no settlement was recorded");
     }
     if (err != SG_OK) {
         return err;

@@ -8,9 +8,9 @@
 #define ANSWERABLE (AT_BANK | IN(PENDED) | IN(REJECTED) | IN(UNKNOWN))
 
 #define ALREADY_REVERSED "it already has a reversal ('shardgate transfers show' names it)"
-#define ALREADY_DISHONORED                                                                               \
-    "its return is dishonored, so the money would move twice. Cancel the dishonor first, if it has not " \
-    "been sent"
+#define ALREADY_DISHONORED                                                                                 \
+    "its return has been dishonored, so the money would move twice. Cancel the dishonor first, if it has " \
+    "not been sent"
 #define ALREADY_REPLACED "it was returned and has already been paid again, by a retry or a correction"
 #define RESOLVE_FIRST \
     "the outcome of its upload is not known. Record what the bank has with 'shardgate files resolve'"
@@ -155,8 +155,13 @@ static const char *record_accepted_refusal(const struct payment_facts *f, enum p
 static const char *record_rejected_refusal(const struct payment_facts *f, enum payment_status s,
                                            struct arena *a)
 {
-    if (f->has_noc || f->has_return_exception) {
+    if (f->has_noc) {
         return "a return or a NOC shows that the bank has forwarded it to the receiving bank";
+    }
+    if (f->has_return_exception) {
+        return "an open exception says that it was returned, so the bank may have forwarded it. If that "
+               "return is about another entry, such as the one from before a requeue, resolve the exception "
+               "first ('shardgate exceptions list')";
     }
     return record_accepted_refusal(f, s, a);
 }
@@ -250,16 +255,17 @@ const struct action_rule action_rules[ACTIONS] = {
                        "The payment is not in a file yet, and its window has not closed. A rejected payment "
                        "can also be canceled, and is then never requeued or resent.",
                        waiting_refusal},
-    [ACTION_REVERSE] = {"reverse", AT_BANK,
-                        "The payment has no reversal, retry or dishonor. The reversal must be sent within "
-                        "five banking days of settlement, and is never dated before the payment. If the bank "
-                        "has both files of a requeued payment, the newer entry may be reversed.",
-                        reverse_refusal},
+    [ACTION_REVERSE] =
+        {"reverse", AT_BANK,
+         "The payment has not been reversed or retried, and no return of it has been dishonored. The "
+         "reversal must be sent within five banking days of settlement, and is never dated before the "
+         "payment. If the bank has both files of a requeued payment, the newer entry may be reversed.",
+         reverse_refusal},
     [ACTION_RETRY] =
         {"retry", IN(RETURNED) | AT_BANK,
          "The payment and each earlier retry were returned with R01 or R09, or with R08 if the retry has "
-         "`consent`. A shard that does not download returns trusts the submitter on this. At most two "
-         "retries are allowed. The payment has no dishonor, reversal or correction.",
+         "`consent`. A shard that does not download returns cannot check this. At most two retries are "
+         "allowed. The payment has not been reversed or corrected, and its return has not been dishonored.",
          retry_refusal},
     [ACTION_CORRECT] =
         {"correct", AT_BANK | IN(REVERSED) | IN(RETURNED),
@@ -267,17 +273,17 @@ const struct action_rule action_rules[ACTIONS] = {
          "and not after a dishonor or a return for lack of funds or authorization.",
          correct_refusal},
     [ACTION_DISHONOR] = {"dishonor its return", IN(RETURNED),
-                         "The payment has no retry or correction. The dishonor code fits the return: for "
-                         "example, R68 needs a late return.",
+                         "The payment has not been retried or corrected, and the dishonor code fits the "
+                         "return. For example, R68 needs a late return.",
                          dishonor_refusal},
     [ACTION_DISHONOR_EXCEPTION] = {"dishonor a return that is an exception", ~0u,
-                                   "The payment has no retry or correction.", dishonor_refusal},
+                                   "The payment has not been retried or corrected.", dishonor_refusal},
     [ACTION_REQUEUE] = {"requeue", IN(REJECTED), "", NULL},
-    [ACTION_REQUEUE_REPORTED] = {"requeue with `--reason`, or with `--entries` after a rejection",
-                                 AT_BANK | IN(UNKNOWN),
-                                 "No acceptance, return or NOC is recorded for the payment. If the bank has "
-                                 "not answered, at most two banking days have passed since settlement.",
-                                 requeue_reported_refusal},
+    [ACTION_REQUEUE_REPORTED] =
+        {"requeue with `--reason`, or with `--entries` after a rejection", AT_BANK | IN(UNKNOWN),
+         "The bank has not accepted the payment, and has sent no return or NOC for it. If the bank has not "
+         "answered at all, at most two banking days have passed since settlement.",
+         requeue_reported_refusal},
     [ACTION_RESEND] =
         {"resend its file", AT_BANK | IN(REJECTED) | IN(UNKNOWN),
          "Nothing shows that the bank has the file, and none of the file's payments was requeued.",
@@ -288,8 +294,8 @@ const struct action_rule action_rules[ACTIONS] = {
                                 "The payment's file is uploaded, and the payment has no return or NOC.",
                                 record_rejected_refusal},
     [ACTION_FOLLOW_PRENOTE] = {"send a payment that waits for it as a prenote", AT_BANK,
-                               "The prenote's return period has ended. With `prenote_wait: 1`, the prenote "
-                               "only has to be in a file.",
+                               "The time in which the prenote can be returned has ended. With `prenote_wait: "
+                               "1`, the prenote only has to be in a file.",
                                NULL},
     [ACTION_TAKE] =
         {"take its file for delivery by hand", IN(SENDING),
@@ -312,9 +318,10 @@ static const char *unknown_advice(const struct payment_facts *f)
     }
     if (f->is_former_file_accepted) {
         return f->state != TRANSFER_SEALED
-                   ? "The bank now has the earlier file that this payment was requeued from. If that file "
-                     "was paid, use 'shardgate transfers mark-paid'; if not, use 'shardgate files answer'"
-                   : "The bank also has the earlier file that this payment was requeued from. Ask the bank, "
+                   ? "The payment was requeued, but the bank now reports that it has the original file. If "
+                     "the bank paid that file, use 'shardgate transfers mark-paid'; if not, use 'shardgate "
+                     "files answer'"
+                   : "The payment was requeued, but the bank has the original file as well. Ask the bank, "
                      "and reverse the payment if it was paid twice";
     }
     if (f->has_return_exception) {

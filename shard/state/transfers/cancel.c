@@ -19,6 +19,24 @@
 
 #define WHY_SIZE 256
 
+/* Return how the payment can still be stopped or taken back, as the end of a refusal, or "". */
+static const char *sealed_remedy(struct apply *a, const struct transfer_row *row, enum file_state state)
+{
+    char aba[ABA_TEXT_SIZE];
+    const struct command *c = a->command;
+    if (state == FILE_ABANDONED || (c->kind != COMMAND_CANCEL && c->screen.verdict == SCREEN_RELEASE)) {
+        return "";
+    }
+    if (state == FILE_UPLOADED) {
+        return ", which was sent to the bank. To take the payment back, submit a reversal with its ID in the "
+               "field 'reverses'";
+    }
+    return arena_printf(a->arena,
+                        ". Until the bank has that file, you can cancel it with all its payments: run "
+                        "'shardgate files cancel %llu --shard %s'",
+                        (unsigned long long)row->file, aba_text((struct aba){(uint32_t)a->rows->group}, aba));
+}
+
 static enum sg_err refuse_sealed(struct apply *a, const struct transfer_row *row)
 {
     struct file_row file;
@@ -28,6 +46,7 @@ static enum sg_err refuse_sealed(struct apply *a, const struct transfer_row *row
     if (err == SG_NOTFOUND && store_get_draft(a->rows, a->arena, &draft) == SG_OK &&
         draft.seal.file == row->file) {
         file.seal.name = draft.seal.name;
+        file.state = FILE_SEALED;
         err = SG_OK;
     }
     if (err == SG_NOTFOUND && row->file <= a->counters.removed_file) {
@@ -41,8 +60,8 @@ static enum sg_err refuse_sealed(struct apply *a, const struct transfer_row *row
         return store_must(a->rows, &key, err);
     }
     a->result.file = row->file;
-    return apply_refuse(a, SG_CONFLICT, "too late: the payment is in file " SPAN_FMT,
-                        SPAN_ARG(file.seal.name));
+    return apply_refuse(a, SG_CONFLICT, "too late: the payment is in file " SPAN_FMT "%s",
+                        SPAN_ARG(file.seal.name), sealed_remedy(a, row, file.state));
 }
 
 /* The closed window that has this transfer though its file is not made yet. */
@@ -114,9 +133,13 @@ static enum sg_err refuse_taken(struct apply *a, const struct transfer_row *row,
     if (err == SG_OK && !*taken) {
         err = seal_has_marked(a, row->seq, &window.id, taken);
     }
-    return err != SG_OK || !*taken ? err
-                                   : apply_refuse(a, SG_CONFLICT, "too late: window %s is closed",
-                                                  apply_window_text(a, &window.id));
+    return err != SG_OK || !*taken
+               ? err
+               : apply_refuse(
+                     a, SG_CONFLICT,
+                     "too late: window %s is closed, and the payment is being put into a file. To stop it, "
+                     "cancel that whole file with 'shardgate files cancel FILE' before it is uploaded",
+                     apply_window_text(a, &window.id));
 }
 
 static enum sg_err judge_pending(struct apply *a, struct transfer_row *row)
@@ -149,7 +172,9 @@ static enum sg_err refuse_unknown(struct apply *a, struct span id)
         return cancel_ahead(a);
     }
     if (err == SG_NOTFOUND) {
-        return apply_refuse(a, SG_NOTFOUND, "this routing number has no payment with this ID");
+        return apply_refuse(
+            a, SG_NOTFOUND,
+            "this routing number has no payment with this ID. Check the ID and the routing number");
     }
     if (err != SG_OK) {
         return err;
@@ -629,7 +654,7 @@ enum sg_err apply_screen(struct apply *a)
     if (a->command->screen.is_answer && !transfer_awaits_screening(&row)) {
         return apply_refuse(
             a, SG_CONFLICT,
-            "the payment no longer waits for this screening answer, so the answer was ignored");
+            "the screening service's answer was ignored, because the payment no longer waits for it");
     }
     if (a->command->screen.is_answer && (a->command->level >= LEVEL_STATUS || row.is_unscreened)) {
         return take_answer(a, &row, reason);
@@ -681,7 +706,9 @@ enum sg_err apply_quarantine(struct apply *a)
     uint64_t count = 0;
     enum sg_err err = store_get_window(a->rows, &c->quarantine.window, &w);
     if (err == SG_NOTFOUND || (err == SG_OK && w.state != WINDOW_CLOSED)) {
-        return apply_refuse(a, SG_CONFLICT, "window %s is not being sealed, so no payment was quarantined",
+        return apply_refuse(a, SG_CONFLICT,
+                            "no payment was quarantined (kept out of its file), because the files of window "
+                            "%s are not being built",
                             apply_window_text(a, &c->quarantine.window));
     }
     enum sg_err has_draft = err == SG_OK ? store_get_draft(a->rows, a->arena, &draft) : SG_NOTFOUND;
@@ -698,5 +725,6 @@ enum sg_err apply_quarantine(struct apply *a)
     return err != SG_OK || count > 0
                ? err
                : apply_refuse(a, SG_CONFLICT,
-                              "none of these payments blocks the window anymore, so none was quarantined");
+                              "no payment was quarantined (kept out of its file), because none of them "
+                              "prevents the window's files from being built anymore");
 }

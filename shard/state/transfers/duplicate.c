@@ -192,8 +192,8 @@ enum sg_err duplicates_add(struct apply *a, struct duplicates *d, const struct t
     }
     const char *why =
         arena_printf(a->arena,
-                     "this payment's batch repeats one of file " SPAN_FMT " and is held. Cancel it, or "
-                     "release it if it must be paid again",
+                     "this payment is on hold, because its batch repeats a batch of file " SPAN_FMT
+                     ". Cancel it, or release it if it must be paid again",
                      SPAN_ARG(d->of));
     return apply_event(a, EVENT_ALERT, t->id, EVENT_FIELDS(event_text("reason", why)));
 }

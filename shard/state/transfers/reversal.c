@@ -55,7 +55,8 @@ static enum transfer_field different_field(const struct transfer *t, const struc
 static const char *kind_fault(const struct transfer *t, const struct transfer *original)
 {
     if (t->after_prenote.n > 0) {
-        return original->prenote ? NULL : "the named payment is not a prenote";
+        return original->prenote ? NULL
+                                 : "the payment that it names is not a prenote. Give the ID of a prenote";
     }
     if (original->amount.n == 0 && !is_correction(t)) {
         return "the original payment moved no money, so there is nothing to reverse or retry";
@@ -169,7 +170,7 @@ static enum sg_err take_correction(struct rows *r, const struct transfer_row *ro
     }
     if (err == SG_INVALID || all.unreadable != 0) {
         rejection_add(out, FIELD_CORRECTS,
-                      "corrects: the corrected data of its NOC cannot be read safely. Ask the bank "
+                      "corrects: the corrected data in the original payment's NOC is ambiguous. Ask the bank "
                       "or the receiver, and submit a new payment with all its fields");
         return SG_INVALID;
     }
@@ -258,8 +259,8 @@ enum sg_err reversal_fill(struct rows *r, struct transfer *t, struct arena *a, s
         err = take_correction(r, &row, &original, a, out);
         if (err == SG_OK && t->amount.n == 0 && row.returned == 0) {
             rejection_add(out, FIELD_AMOUNT,
-                          "amount: the payment named in corrects was paid, and its amount is not copied, so "
-                          "give the amount of the next payment");
+                          "amount is missing: the payment named in corrects was paid, so this is a further "
+                          "payment and needs its own amount");
             err = SG_INVALID;
         }
         if (err != SG_OK) {
@@ -369,7 +370,7 @@ static enum sg_err company_fault(struct apply *a, const struct settings *s, stru
     const struct originator_settings *now = settings_originator(s, t->originator);
     if (then == NULL || now == NULL || !span_eq(then->company_id, now->company_id)) {
         *why = "the originator's company_id has changed since the original was paid, so the receiving bank "
-               "could not match this entry to it";
+               "could not match this entry to it. Restore the old company_id first";
     }
     return SG_OK;
 }

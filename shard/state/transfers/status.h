@@ -9,19 +9,19 @@
 #include "shard/ach/format/reason.h"
 
 /* X(id, name, has the money moved?, meaning). Numbers are stored: append only. */
-#define PAYMENT_STATUS_TABLE(X)                                                                    \
-    X(SCHEDULED, "scheduled", "not yet", "it waits for its window")                                \
-    X(HELD, "held", "not yet", "it waits for a person, a screening answer or another payment")     \
-    X(SENDING, "sending", "not yet", "it is in a file that the bank does not have yet")            \
-    X(CANCELLED, "cancelled", "no", "it never went to the bank, and never will")                   \
-    X(REJECTED, "rejected", "no", "the bank rejected it")                                          \
-    X(UNKNOWN, "unknown", "unknown", "the records do not show whether the bank has paid it")       \
-    X(PENDED, "pended", "unknown", "the bank has its file, and has not decided")                   \
-    X(SENT, "sent", "assume yes", "the bank has it")                                               \
-    X(SETTLED, "settled", "yes", "the bank has it, and its effective entry date has come")         \
-    X(RETURNED, "returned", "yes, and it came back", "the receiving bank returned it")             \
-    X(DISPUTED, "disputed", "assume yes", "it was returned, and the return was dishonored")        \
-    X(REVERSED, "reversed", "yes, and it was taken back", "a reversal of it has gone to the bank") \
+#define PAYMENT_STATUS_TABLE(X)                                                                       \
+    X(SCHEDULED, "scheduled", "not yet", "it waits for its cutoff")                                   \
+    X(HELD, "held", "not yet", "it waits for an operator, a screening answer or another payment")     \
+    X(SENDING, "sending", "not yet", "it is in a file that the bank does not have yet")               \
+    X(CANCELLED, "cancelled", "no", "it never went to the bank, and never will")                      \
+    X(REJECTED, "rejected", "no", "the bank rejected it")                                             \
+    X(UNKNOWN, "unknown", "unknown", "the records do not show whether the bank has paid it")          \
+    X(PENDED, "pended", "unknown", "the bank has its file, and has not decided whether to accept it") \
+    X(SENT, "sent", "assume yes", "the bank has it")                                                  \
+    X(SETTLED, "settled", "yes", "the bank has it, and its effective entry date has come")            \
+    X(RETURNED, "returned", "yes, and it came back", "the receiving bank returned it")                \
+    X(DISPUTED, "disputed", "assume yes", "it was returned, and the return was dishonored")           \
+    X(REVERSED, "reversed", "yes, and it was taken back", "a reversal of it has gone to the bank")    \
     X(PAID_ELSEWHERE, "paid_elsewhere", "yes", "an operator recorded that it was paid outside this cluster")
 
 #define PAYMENT_STATUS_ENUM(id, name, moved, meaning) PAYMENT_##id,

@@ -101,8 +101,9 @@ static enum sg_err answer_status(struct apply *a, const struct transfer_row *row
     err = err == SG_OK ? facts_of_payment(&r, row, &f) : err;
     *is_unknown = err == SG_OK && payment_status(&f) == PAYMENT_UNKNOWN;
     if (*is_unknown) {
-        result->reason = span_str("the payment was canceled here, but the bank says that it has a file with "
-                                  "it, so it may be paid. Ask the bank before you pay it again");
+        result->reason =
+            span_str("the payment was canceled in Shardgate, but the bank reports that it has a file with "
+                     "this payment, so it may be paid. Ask the bank before you pay it again");
     }
     return err;
 }
@@ -425,7 +426,8 @@ static enum sg_err accept(struct apply *a, struct state_submission *s, const str
     held = held.n == 0 && is_to_be_screened(s, t, held) ? span_str(HELD_FOR_SCREENING) : held;
     if (!counters_accept(&a->counters, t->side, t->amount)) {
         reject(result, REJECT_RULE, FIELD_AMOUNT,
-               "amount: the shard's all-time total would overflow, so the payment was not accepted");
+               "amount: the payment was not accepted, because the total of all payments in this shard would "
+               "exceed the largest number that it can store");
         return SG_OK;
     }
     s->count++;
@@ -597,10 +599,10 @@ enum sg_err apply_submit(struct apply *a)
 {
     struct state_submission s = {.count = 0};
     if (has_old_key(a) && !FAULT_BUG("account-in-clear")) {
-        return apply_refuse(
-            a, SG_UNAVAILABLE,
-            "this shard now encrypts with key %u, so the payments were not accepted. Try again",
-            a->counters.key);
+        return apply_refuse(a, SG_UNAVAILABLE,
+                            "the shard switched to encryption key %u during the submission, so the payments "
+                            "were not accepted. Try again",
+                            a->counters.key);
     }
     enum sg_err err = apply_settings_now(a, &s.settings);
     if (err == SG_NOTFOUND) {
@@ -610,8 +612,8 @@ enum sg_err apply_submit(struct apply *a)
         s.exposure = exposure_begin(a, &s.settings);
         if (!receivers_begin(a, &s.settings, s.exposure.day, &s.receivers)) {
             return apply_refuse(a, SG_UNAVAILABLE,
-                                "this shard's rules for receivers have just changed, so the payments were "
-                                "not accepted. Try again");
+                                "the shard's rules for receivers (such as hold_when) changed during the "
+                                "submission, so the payments were not accepted. Try again");
         }
         err = submit_all(a, &s);
     }

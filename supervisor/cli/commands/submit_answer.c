@@ -121,7 +121,7 @@ static bool read_part(struct listing *l, enum cli_exit *status)
     l->at = 0;
     if (all->is_lost || spool_read(all->parts, place.offset_bytes, bytes_extend(&l->part, place.size_bytes),
                                    place.size_bytes) != SG_OK) {
-        (void)scratch_fail(l->cli, "cannot store the results");
+        (void)scratch_fail(l->cli, "cannot store the results of the submission");
         *status = cli_fail(l->cli, CLI_UNKNOWN,
                            "the payments were submitted, but their results cannot be shown. Submit the same "
                            "input again: it is idempotent, so nothing is paid twice");
@@ -350,7 +350,7 @@ enum cli_exit submit_answer(struct cli *c, const char *name, struct submit_repor
     json_decref(document);
     if (status == CLI_DONE && is_dry_run && report->counts[UNAVAILABLE] > 0 && report->counts[REFUSED] == 0) {
         return cli_fail(c, CLI_UNREACHED,
-                        "some payments could not be checked. None were submitted. Run the command again");
+                        "some payments could not be checked, and none were submitted. Run the command again");
     }
     return status == CLI_DONE ? submit_status(c, report->counts, report->has_unpaid) : status;
 }

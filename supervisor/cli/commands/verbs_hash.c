@@ -53,7 +53,7 @@ static bool take_answer(struct comparison *m, struct replica *r, const struct re
     const json_t *index = json_object_get(document, "applied_index");
     bool is_its_own = node == NULL || strcmp(node, r->node) == 0;
 
-    r->why = "its response is invalid";
+    r->why = "the node's response is invalid";
     if (is_its_own && node != NULL && digest != NULL && json_is_integer(index)) {
         r->answered = true;
         r->index = (uint64_t)json_integer_value(index);

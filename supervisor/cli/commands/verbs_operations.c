@@ -134,7 +134,9 @@ enum cli_exit run_operation(struct cli *c)
         } else if (has_changes(done) && (only_plan || operation[0] == '\0')) {
             cli_show_changes(done);
         } else {
-            (void)puts(operation[0] == '\0' ? "already done: nothing was changed" : operation);
+            (void)puts(operation[0] == '\0'
+                           ? "the requested state was already reached, so nothing was changed"
+                           : operation);
         }
     } else {
         status = wait(c, operation, shard, c->verb->kind == REQUEST_OP_CANCEL ? "cancelled" : "done");

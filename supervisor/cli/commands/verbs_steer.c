@@ -131,13 +131,12 @@ enum cli_exit run_drain(struct cli *c)
                         "command again, or check with 'shardgate shards list --node %s'",
                         node);
     }
-    return count == 0
-               ? CLI_DONE
-               : cli_fail(
-                     c, CLI_FAILED,
-                     "%s still leads %zu of its groups (shards or cluster-wide data) and continues to hand "
-                     "them off. To wait, run the command again, with a longer --timeout or with --force",
-                     node, count);
+    return count == 0 ? CLI_DONE
+                      : cli_fail(c, CLI_FAILED,
+                                 "%s still leads %zu shards or other Raft groups, and continues to hand them "
+                                 "to other nodes. Run the command again, with a longer --timeout to wait, or "
+                                 "with --force to move them even near a cutoff or during an upload",
+                                 node, count);
 }
 
 /* --- nodes safe-to-stop ------------------------------------------------------------------------ */
@@ -235,8 +234,8 @@ enum cli_exit run_safe_to_stop(struct cli *c)
     json_decref(document);
     return is_safe ? CLI_DONE
                    : cli_fail(c, CLI_REFUSED,
-                              "stopping %s would lose quorum for these groups (the shards or cluster-wide "
-                              "data listed above). Run 'shardgate status' to see which nodes are down",
+                              "stopping %s would leave the shards or cluster-wide data listed above without "
+                              "a quorum. Run 'shardgate status' to see which nodes are down",
                               node);
 }
 

@@ -484,9 +484,9 @@ static void add_way(struct search *s, json_t *payment)
                                           {"uploaded_at", "uploaded_at"}, {"sha256", "file_sha256"}};
     json_int_t number = number_of(payment, "file");
     json_t *file = number == 0 ? NULL : find_number(s, "files", "id", number);
-    json_t *accepted =
-        json_pack("{s:s,s:O,s:O,s:s}", "what", "accepted", "time", json_object_get(payment, "accepted_at"),
-                  "index", json_object_get(payment, "index"), "text", "committed by a quorum and applied");
+    json_t *accepted = json_pack(
+        "{s:s,s:O,s:O,s:s}", "what", "accepted", "time", json_object_get(payment, "accepted_at"), "index",
+        json_object_get(payment, "index"), "text", "stored on a majority of the shard's replicas");
     struct steps steps = {.id = text_of(payment, "id"), .file = text_of(file, "name"), .list = json_array()};
     CHECK(json_array_append_new(steps.list, accepted) == 0);
     for (size_t i = 0; file != NULL && i < sizeof keys / sizeof keys[0]; i++) {

@@ -157,9 +157,9 @@ static enum sg_err list_look(void *impl, struct kv_txn *txn, struct disk *disk, 
         return SG_OK;
     }
     if (err != SG_OK) {
-        (void)snprintf(
-            why, why_size,
-            "cannot read from the database which journal (write-ahead log) records it already contains");
+        (void)snprintf(why, why_size,
+                       "cannot tell how much of the journal (the node's write-ahead log) is already in its "
+                       "database, because that record cannot be read");
         return err;
     }
     if (disk->ops == NULL || disk->ops->size(disk->impl) == 0) {

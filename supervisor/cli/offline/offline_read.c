@@ -131,8 +131,11 @@ static unsigned find_lost_lane(struct reading *g, const char *lane_dir)
 
 static enum lane_found lane_lost(struct reading *g, json_t *document)
 {
-    char text[64];
-    (void)snprintf(text, sizeof text, "lane-%u is missing or empty, so its shards are missing", g->lost_lane);
+    char text[160];
+    (void)snprintf(text, sizeof text,
+                   "the subdirectory lane-%u of the data directory is missing or empty, so the shards that "
+                   "were stored in it cannot be shown",
+                   g->lost_lane);
     return answer_document(g, document, SG_CORRUPT, text);
 }
 
@@ -256,7 +259,9 @@ static enum sg_err load_keys(struct reading *g, const char *lane_dir, const char
     }
     first_close(g, &kv);
     if (err != SG_OK) {
-        (void)snprintf(why, WHY_SIZE, "cannot read the keys from the catalog: %s", kv_damage());
+        (void)snprintf(why, WHY_SIZE,
+                       "cannot read the encryption keys from the cluster's stored configuration: %s",
+                       kv_damage());
         goto out;
     }
     keyring_add(g->keys, KEY_OUTER, secret);

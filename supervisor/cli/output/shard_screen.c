@@ -232,10 +232,10 @@ static void put_notes(struct screen *s)
                      s->aba);
     }
     if (s->is_offline) {
-        bytes_printf(&s->out,
-                     "A disk cannot know who leads now, what is committed, the state of other replicas,\n"
-                     "the progress of uploads, or anything after its last write. It may lack the reason\n"
-                     "for another node's leadership transfer. The next cutoff is by this machine's clock.\n");
+        bytes_printf(&s->out, "This was read from a disk, so it cannot show the current leader, what is "
+                              "committed,\nother replicas, the progress of uploads, or anything after the "
+                              "disk's last write. The cause\nof another node's leadership transfer may be "
+                              "missing. The next cutoff uses this machine's clock.\n");
     }
     s->out.n = s->out.n == before + 1 ? before : s->out.n;
 }

@@ -76,7 +76,9 @@ void intake_csv_take(struct intake_csv *x, struct span answer)
     struct reply r;
 
     if (reply_decode(answer, &a, &r) != SG_OK) {
-        r = (struct reply){.err = SG_UNKNOWN, .text = span_str("the cluster's response cannot be read")};
+        r = (struct reply){
+            .err = SG_UNKNOWN,
+            .text = span_str("the node cannot read the cluster's response to the submitted CSV file")};
     }
     x->at = submission_take(&x->all, b, x->at, x->asked, &r);
     if (x->at == b->count) {

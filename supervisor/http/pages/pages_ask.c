@@ -19,7 +19,9 @@ static void answered(struct http_visit *v, const struct reply *r, size_t number)
         q->document = document;
         view_append(p->documents, document);
     } else {
-        q->why = r->err == SG_OK ? "cannot read the node's response" : arena_cstr(&v->arena, r->text);
+        q->why = r->err == SG_OK
+                     ? "the console cannot read the node's response. Reload the page, or try another node"
+                     : arena_cstr(&v->arena, r->text);
     }
     p->open--;
     go_on(v);

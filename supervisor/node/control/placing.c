@@ -483,7 +483,8 @@ void placing_look(const struct node *n, const struct operation_settings *o, stru
     if (!operation_is_of_node(o->kind)) {
         const struct placing_note *note = note_of(n, o->routing_number.n);
         if (note == NULL) {
-            (void)snprintf(out->text, sizeof out->text, "waiting for a report from the shard's leader");
+            (void)snprintf(out->text, sizeof out->text,
+                           "waiting for the shard's leader to report the operation's progress");
         } else {
             tell_step(n, &note->is, out->text, sizeof out->text);
             out->unit = out->left_bytes > 0 ? ESTIMATE_BYTES

@@ -37,10 +37,9 @@ static void mark_done(struct writer_job *job, enum sg_err err)
     struct lane_unverify *request = CONTAINER_OF(job, struct lane_unverify, job);
     struct lane *l = request->lane;
     if (err != SG_OK) {
-        l->events.fatal(
-            l->impl, err,
-            "the data directory is an old copy, and its Raft logs cannot be marked for verification. "
-            "Replace this node as if it had lost its disk");
+        l->events.fatal(l->impl, err,
+                        "the data directory is an old copy, and the node cannot write to it to begin the "
+                        "repair. Replace this node as if it had lost its disk");
     }
     unverify_running(l);
     request->task.run = reply_run;

@@ -349,8 +349,9 @@ static void file_is_read(struct work *w)
     if (f->call->node->catalog_ready) {
         file_plan(f);
     } else {
-        call_retry(f->call, SG_NOTLEADER,
-                   "the catalog's leader changed while the configuration file was being read");
+        call_retry(
+            f->call, SG_NOTLEADER,
+            "the node that manages the configuration changed while the configuration file was being read");
     }
     mem_free(f);
 }

@@ -27,7 +27,9 @@ static json_t *found_json(const struct past_settings *p)
         bytes_printf(&text, " and %zu more", p->before_count - CHANGES_TOLD);
     }
     if (p->is_cut) {
-        bytes_printf(&text, "too many changes to keep, so earlier versions were dropped from the history");
+        bytes_printf(
+            &text,
+            "the configuration history reached its size limit, so earlier versions were dropped from it");
     }
     json_t *o = view_text(span_bytes(&text));
     bytes_release(&text);

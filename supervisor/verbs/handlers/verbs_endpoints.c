@@ -117,8 +117,8 @@ static void sftp_json(const struct sftp_settings *s, json_t *o)
 
 static void ftp_json(const struct ftp_settings *s, json_t *o)
 {
-    static const char *const protections[] = {"none: password and payments go in clear", "explicit",
-                                              "implicit"};
+    static const char *const protections[] = {"none: the password and payments are sent unencrypted",
+                                              "explicit", "implicit"};
     view_add(o, "host", view_text(s->host));
     view_add(o, "port", json_integer(s->port));
     view_add(o, "user", view_text(s->user));

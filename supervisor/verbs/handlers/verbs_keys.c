@@ -124,6 +124,7 @@ void verb_keys_retire(struct call *c, struct lane_slot *slot)
         call_fail(c, err, "%s", why);
     } else {
         struct catalog_change without = node_keys_without(c->node, (uint32_t)number, &c->exec.arena);
-        carry_out(c, &without, arena_printf(&c->exec.arena, "key %u is gone", (unsigned)number));
+        carry_out(c, &without,
+                  arena_printf(&c->exec.arena, "key %u is retired and deleted", (unsigned)number));
     }
 }

@@ -61,7 +61,7 @@ static void distrust(struct call *c, struct lane_slot *s)
                   "from. Start the missing nodes; see 'shardgate replica list %s'",
                   aba_text(c->request.routing_number, aba));
     } else {
-        call_retry(c, SG_NOTLEADER, "the leader changed");
+        call_retry(c, SG_NOTLEADER, "the shard's leader changed during the request");
     }
 }
 

@@ -127,7 +127,7 @@ static bool has_left(struct call *c)
     if (c->verb->facts.where == VERB_AUDIT || (s != NULL && s->shard != NULL)) {
         return false;
     }
-    call_retry(c, SG_NOTLEADER, "the replica is no longer on this node");
+    call_retry(c, SG_NOTLEADER, "the shard's replica is no longer on this node");
     return true;
 }
 
@@ -218,7 +218,8 @@ static void read_confirmed(struct group_read *r, enum sg_err err)
     if (err == SG_OK && s != NULL && s->shard != NULL) {
         read_start(c, s);
     } else {
-        call_retry(c, SG_NOTLEADER, "the leader changed during the quorum check that precedes a read");
+        call_retry(c, SG_NOTLEADER,
+                   "the leader changed while the read was waiting for confirmation from a quorum");
     }
 }
 
@@ -254,7 +255,8 @@ static void trail_confirmed(struct group_read *r, enum sg_err err)
     if (err == SG_OK && c->node->audit.group != NULL) {
         read_start(c, NULL);
     } else {
-        call_retry(c, SG_NOTLEADER, "the leader changed during the quorum check that precedes a read");
+        call_retry(c, SG_NOTLEADER,
+                   "the leader changed while the read was waiting for confirmation from a quorum");
     }
 }
 

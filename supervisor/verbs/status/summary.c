@@ -363,7 +363,7 @@ static struct rebuild_cause rebuild_cause_of(const char *stored)
         {"its rows differ from those of the majority", "its data differs from the majority"},
         {"an operator distrusts its rows", "an operator requested the rebuild"},
         {"rows are missing or too many: they are not those that its set hash stands for",
-         "its rows do not match their stored hash"},
+         "its stored data does not match its checksum"},
     };
     for (size_t i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++) {
         size_t n = strlen(prefixes[i].stored);

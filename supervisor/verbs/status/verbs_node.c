@@ -500,7 +500,8 @@ static void attention_shared(const struct node *n, bool quorum, struct symptoms 
     char text[400];
     if (n->catalog_failed) {
         (void)snprintf(text, sizeof text,
-                       "the node's catalog replica has stopped, but its shards keep running: %s",
+                       "the node's replica of the catalog (the cluster's configuration) has stopped, but its "
+                       "shards keep running: %s",
                        n->catalog_why);
         attention(list, "catalog", n->self->name, text);
     } else if (n->state == NODE_RUNNING && n->catalog_leader == 0 && quorum) {

@@ -117,7 +117,8 @@ json_t *view_audit(struct view *v, const struct view_args *args)
     }
     arena_release(&a);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read audit record %llu on this node", (unsigned long long)at);
+        (void)view_fail(v, err, "cannot read audit record %llu on this node" VIEW_CHECK_DAMAGE,
+                        (unsigned long long)at);
         json_decref(list);
         return NULL;
     }
@@ -154,7 +155,8 @@ static enum sg_err walk_begin(struct walk *w, struct arena *a, uint64_t after)
 
 static json_t *walk_fail(struct walk *w, enum sg_err err)
 {
-    (void)view_fail(w->view, err, "cannot read audit record %llu on this node", (unsigned long long)w->at);
+    (void)view_fail(w->view, err, "cannot read audit record %llu on this node" VIEW_CHECK_DAMAGE,
+                    (unsigned long long)w->at);
     json_decref(w->list);
     json_decref(w->other);
     return NULL;

@@ -31,8 +31,9 @@ static bool add_deadline(struct view *v, json_t *o, const struct file_row *f)
     enum sg_err err = state_window(v->rows, &f->seal.window, &w);
 
     if (err != SG_OK) {
-        return view_fail(v, err, "cannot read the cutoff window of file %llu from this node's replica",
-                         (unsigned long long)f->seal.file);
+        return view_fail(
+            v, err, "cannot read the cutoff window of file %llu from this node's replica" VIEW_CHECK_DAMAGE,
+            (unsigned long long)f->seal.file);
     }
     view_add(o, "upload_by", view_time(w.upload_by_ms));
     by_ms = has_ended ? 0 : w.upload_by_ms;
@@ -176,7 +177,7 @@ json_t *view_files(struct view *v, uint64_t before)
     enum sg_err err = state_files_page(v->rows, &page, &a, &rows, &count);
 
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the files from this node's replica");
+        (void)view_fail(v, err, "cannot read the files from this node's replica" VIEW_CHECK_DAMAGE);
         arena_release(&a);
         return NULL;
     }
@@ -213,7 +214,7 @@ static bool fail_missing(struct view *v, struct span file, uint64_t number, cons
     return err == SG_NOTFOUND
                ? view_fail(v, err, "shard %s has no file %s. List its files with 'shardgate files list %s'",
                            aba, text, aba)
-               : view_fail(v, err, "cannot read file %s from this node's replica", text);
+               : view_fail(v, err, "cannot read file %s from this node's replica" VIEW_CHECK_DAMAGE, text);
 }
 
 bool view_file_find(struct view *v, struct span file, struct arena *a, struct file_row *out)
@@ -232,7 +233,8 @@ bool view_file_find(struct view *v, struct span file, struct arena *a, struct fi
     if (err == SG_NOTFOUND) {
         return fail_missing(v, file, is_number ? number : 0, text);
     }
-    return err == SG_OK || view_fail(v, err, "cannot read file %s from this node's replica", text);
+    return err == SG_OK ||
+           view_fail(v, err, "cannot read file %s from this node's replica" VIEW_CHECK_DAMAGE, text);
 }
 
 uint64_t view_file_number(struct view *v, struct span file)
@@ -340,7 +342,8 @@ json_t *view_file_verify(struct view *v, struct span file)
     err = state_settings_of_file(v->rows, &row.seal, row.level == 0 ? LEVEL_MIN : row.level, &a, &settings);
     if (err != SG_OK) {
         (void)view_fail(v, err,
-                        "cannot read the settings that file %llu was built with from this node's replica",
+                        "cannot read the settings that file %llu was built with from this node's "
+                        "replica" VIEW_CHECK_DAMAGE,
                         (unsigned long long)row.seal.file);
         goto out;
     }
@@ -422,7 +425,7 @@ json_t *view_windows(struct view *v, uint64_t before)
     enum sg_err err = state_windows_page(v->rows, &page, &a, &rows, &count);
 
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the cutoff windows from this node's replica");
+        (void)view_fail(v, err, "cannot read the cutoff windows from this node's replica" VIEW_CHECK_DAMAGE);
         arena_release(&a);
         return NULL;
     }
@@ -435,7 +438,8 @@ json_t *view_windows(struct view *v, uint64_t before)
     arena_release(&streams.arena);
     arena_release(&a);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the shard's cutoff schedule from this node's replica");
+        (void)view_fail(v, err,
+                        "cannot read the shard's cutoff schedule from this node's replica" VIEW_CHECK_DAMAGE);
         json_decref(list);
         return NULL;
     }

@@ -49,7 +49,7 @@ static void check_rows(const struct view *v, json_t *list)
     err = err == SG_NOTFOUND ? SG_OK : err; /* Nothing was applied yet. */
     bool is_other = err == SG_OK && applied.has_set && applied.set != set;
     checked(v, list, "rows, up to entry", applied.index, is_other ? SG_CONFLICT : err,
-            is_other ? "there are missing or extra rows in the replica's database"
+            is_other ? "the replica's database has missing or extra records"
                      : "a row of the replica's database");
 }
 

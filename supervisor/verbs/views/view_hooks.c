@@ -183,7 +183,8 @@ json_t *view_webhooks(struct view *v)
         }
     }
     if (err != SG_OK && err != SG_NOTFOUND) {
-        (void)view_fail(v, err, "cannot read the webhooks' delivery status from this node's replica");
+        (void)view_fail(
+            v, err, "cannot read the webhooks' delivery status from this node's replica" VIEW_CHECK_DAMAGE);
         arena_release(&a);
         json_decref(list);
         return NULL;

@@ -43,7 +43,7 @@ json_t *view_inbound_list(struct view *v, uint64_t before)
     arena_release(&a);
     if (err != SG_OK) {
         json_decref(list);
-        (void)view_fail(v, err, "cannot read the inbound files from this node's replica");
+        (void)view_fail(v, err, "cannot read the inbound files from this node's replica" VIEW_CHECK_DAMAGE);
         return NULL;
     }
     return view_page("inbound", list, page.next, page.more);

@@ -140,7 +140,8 @@ bool view_day(struct view *v, struct span date, int64_t *from_ms, int64_t *until
     }
     arena_release(&a);
     if (err != SG_OK) {
-        return view_fail(v, err, "cannot read the shard's settings from this node's replica");
+        return view_fail(v, err,
+                         "cannot read the shard's settings from this node's replica" VIEW_CHECK_DAMAGE);
     }
     return zone != NULL ||
            view_fail(v, SG_INVALID,
@@ -172,8 +173,9 @@ static bool ledger_read(struct view *v, int64_t *from_ms, int64_t until_ms, json
     }
     err = err == SG_OK ? sum_rejected(v, &from, &until, &rejected) : err;
     if (err != SG_OK) {
-        return view_fail(v, err,
-                         "cannot read the ledger (the shard's payment totals) from this node's replica");
+        return view_fail(
+            v, err,
+            "cannot read the ledger (the shard's payment totals) from this node's replica" VIEW_CHECK_DAMAGE);
     }
     is_known = is_known && !spans_upgrade; /* Level 1 did not count abandoned files apart. */
     struct day_ledger l = ledger_between(&from, &until);

@@ -46,7 +46,9 @@ json_t *view_limits(struct view *v)
     arena_release(&a);
     if (err != SG_OK && err != SG_NOTFOUND) {
         json_decref(list);
-        (void)view_fail(v, err, "cannot read the originators' exposure limits from this node's replica");
+        (void)view_fail(
+            v, err,
+            "cannot read the originators' exposure limits from this node's replica" VIEW_CHECK_DAMAGE);
         return NULL;
     }
     return json_pack("{s:i,s:o}", "v", 1, "limits", list);

@@ -64,7 +64,9 @@ json_t *view_members(struct view *v, struct span name, uint64_t after)
         }
         o = err == SG_OK ? view_page("members", json_incref(list), i, i < f.seal.totals.entries) : NULL;
         if (err != SG_OK) {
-            (void)view_fail(v, err, "cannot read the payments of file %" PRIu64 " from this node's replica",
+            (void)view_fail(v, err,
+                            "cannot read the payments of file %" PRIu64
+                            " from this node's replica" VIEW_CHECK_DAMAGE,
                             f.seal.file);
         }
     }

@@ -29,8 +29,9 @@ json_t *view_open_items(struct view *v)
     arena_release(&a);
     if (err != SG_OK) {
         json_decref(list);
-        (void)view_fail(
-            v, err, "cannot read the open items (payments that need an operator) from this node's replica");
+        (void)view_fail(v, err,
+                        "cannot read the open items (payments that need an operator) from this node's "
+                        "replica" VIEW_CHECK_DAMAGE);
         return NULL;
     }
     return json_pack("{s:i,s:o}", "v", 1, "open_items", list);

@@ -13,6 +13,8 @@
 size_t view_limit(const struct view *v);
 /* Takes rows; {"v":1,key:rows,"next","more"}. */
 json_t *view_page(const char *key, json_t *rows, uint64_t next, bool more);
+/* The remedy that ends a message about stored data that cannot be read. */
+#define VIEW_CHECK_DAMAGE ". Check for damaged data with 'shardgate fsck --all'"
 /* Notes the error; always false. */
 bool view_fail(struct view *v, enum sg_err err, const char *fmt, ...) PRINTF_LIKE(3, 4);
 /* Return the shard's time zone, or NULL (UTC) if its settings or the zone cannot be read. */

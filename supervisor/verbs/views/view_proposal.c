@@ -142,9 +142,9 @@ json_t *view_proposals(struct view *v)
     arena_release(&a);
     if (err != SG_OK) {
         json_decref(list);
-        (void)view_fail(
-            v, err,
-            "cannot read the shard's proposals (changes that wait for approval) from this node's replica");
+        (void)view_fail(v, err,
+                        "cannot read the shard's proposals (changes that wait for approval) from this node's "
+                        "replica" VIEW_CHECK_DAMAGE);
         return NULL;
     }
     return json_pack("{s:i,s:o}", "v", 1, "proposals", list);

@@ -59,7 +59,7 @@ static bool add_stored_replicas(struct view *v, json_t *list)
 
     if (err != SG_OK || (applied.conf.n > 0 && !group_roster(applied.conf, &g))) {
         return view_fail(v, err != SG_OK ? err : SG_CORRUPT,
-                         "cannot read the shard's list of replicas on this node");
+                         "cannot read the shard's list of replicas on this node" VIEW_CHECK_DAMAGE);
     }
     for (size_t i = 0; i < g.replicas_count; i++) {
         char buffer[24];
@@ -115,7 +115,8 @@ static json_t *cause_text(enum leader_cause cause, const char *from)
     static const struct {
         const char *before, *after; /* Around the old leader's name; after is NULL if it is not named. */
     } texts[LEADER_CAUSES] = {
-        [LEADER_UNKNOWN] = {"unknown: the replica missed this election and learned of it at this time", NULL},
+        [LEADER_UNKNOWN] = {"unknown: this replica missed the election, and learned of it only at this time",
+                            NULL},
         [LEADER_STARTUP] = {"election after the shard or its nodes started", NULL},
         [LEADER_TIMEOUT] = {"election: ", " stopped responding or lost quorum"},
         [LEADER_DISCONNECTED] = {"election: ", " went down or lost its connection"},

@@ -33,8 +33,9 @@ json_t *view_retention(struct view *v, struct span before)
                       s.exported == EXPORT_NONE ? "none" : "first", "from", numbers(&from), "to",
                       numbers(&to));
     } else {
-        (void)view_fail(
-            v, err, "cannot read the records that are past their retention period from this node's replica");
+        (void)view_fail(v, err,
+                        "cannot read the records that are past their retention period from this node's "
+                        "replica" VIEW_CHECK_DAMAGE);
     }
     arena_release(&a);
     return o;

@@ -98,7 +98,8 @@ json_t *view_items(struct view *v, enum item_list which, uint64_t before)
     enum sg_err err = state_items_page(v->rows, &page, which, &a, &rows, &count);
     if (err != SG_OK) {
         arena_release(&a);
-        (void)view_fail(v, err, "cannot read the returns and NOCs from this node's replica");
+        (void)view_fail(v, err,
+                        "cannot read the returns and NOCs from this node's replica" VIEW_CHECK_DAMAGE);
         return NULL;
     }
     json_t *list = json_array();
@@ -147,7 +148,7 @@ json_t *view_rates(struct view *v)
     err = err == SG_OK || err == SG_NOTFOUND ? state_rates(v->rows, today, &a, &rates, &count) : err;
     if (err != SG_OK) {
         arena_release(&a);
-        (void)view_fail(v, err, "cannot read the return rates from this node's replica");
+        (void)view_fail(v, err, "cannot read the return rates from this node's replica" VIEW_CHECK_DAMAGE);
         return NULL;
     }
     json_t *list = json_array();

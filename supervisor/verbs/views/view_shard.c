@@ -42,7 +42,7 @@ json_t *view_events(struct view *v, uint64_t after)
     }
     err = err == SG_OK ? state_event_refs(v->rows, rows, count, &a, &refs) : err;
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the events from this node's replica");
+        (void)view_fail(v, err, "cannot read the events from this node's replica" VIEW_CHECK_DAMAGE);
         arena_release(&a);
         return NULL;
     }
@@ -398,9 +398,9 @@ static bool add_counters(struct view *v, json_t *o)
     if (err == SG_NOTFOUND) {
         memset(&c, 0, sizeof c);
     } else if (err != SG_OK) {
-        return view_fail(
-            v, err,
-            "cannot read the shard's counters (its payment and file totals) from this node's replica");
+        return view_fail(v, err,
+                         "cannot read the shard's counters (its payment and file totals) from this node's "
+                         "replica" VIEW_CHECK_DAMAGE);
     }
     view_add(o, "pending",
              json_pack("{s:I,s:I,s:I}", "entries", (json_int_t)c.pending_count, "debit_cents",
@@ -434,7 +434,9 @@ static bool add_retention(struct view *v, json_t *o, const struct settings *s)
     view_add(o, "kept_since", view_time(oldest.sealed_ms));
     view_add(o, "removed_files", view_number(c.removed_file));
     arena_release(&a);
-    return err == SG_OK || view_fail(v, err, "cannot read the shard's oldest file from this node's replica");
+    return err == SG_OK ||
+           view_fail(v, err,
+                     "cannot read the shard's oldest file from this node's replica" VIEW_CHECK_DAMAGE);
 }
 
 /* What the log says of its endpoint: nothing, as long as every probe found it full. */
@@ -446,8 +448,9 @@ static bool add_class(struct view *v, json_t *o)
 
     if (err != SG_OK) {
         arena_release(&a);
-        return view_fail(
-            v, err, "cannot read the endpoint's class (its delivery guarantees) from this node's replica");
+        return view_fail(v, err,
+                         "cannot read the endpoint's class (its delivery guarantees) from this node's "
+                         "replica" VIEW_CHECK_DAMAGE);
     }
     view_add(o, "endpoint_class",
              json_string(bank_class_name(row.promise == BANK_CLASS_UNKNOWN ? BANK_CLASS_FULL : row.promise)));
@@ -496,10 +499,9 @@ static bool add_streams(struct view *v, json_t *o, const struct settings *s, con
     } else {
         json_decref(list);
     }
-    return err == SG_OK ||
-           view_fail(
-               v, err,
-               "cannot read the shard's streams (its separate series of files) from this node's replica");
+    return err == SG_OK || view_fail(v, err,
+                                     "cannot read the shard's streams (its separate series of files) from "
+                                     "this node's replica" VIEW_CHECK_DAMAGE);
 }
 
 /* What should be at the bank by now and is not. Offline nobody knows what time it is. */
@@ -527,7 +529,8 @@ static bool add_overdue(struct view *v, json_t *o)
     arena_release(&a);
     view_add(o, "overdue", list);
     return err == SG_OK ||
-           view_fail(v, err, "cannot read the shard's overdue files from this node's replica");
+           view_fail(v, err,
+                     "cannot read the shard's overdue files from this node's replica" VIEW_CHECK_DAMAGE);
 }
 
 /* What people keep from the bank for a while. */
@@ -566,8 +569,9 @@ static bool add_holds(struct view *v, json_t *o)
     }
     arena_release(&a);
     view_add(o, "holds", list);
-    return err == SG_OK ||
-           view_fail(v, err, "cannot read from this node's replica which of the shard's uploads are on hold");
+    return err == SG_OK || view_fail(v, err,
+                                     "cannot read from this node's replica which of the shard's uploads are "
+                                     "on hold" VIEW_CHECK_DAMAGE);
 }
 
 json_t *view_shard(struct view *v, const struct shard_status *live)
@@ -582,9 +586,10 @@ json_t *view_shard(struct view *v, const struct shard_status *live)
     view_add(o, "v", json_integer(1));
     view_add(o, "routing_number", json_string(aba_text(v->routing_number, aba)));
     if (err != SG_OK) {
-        (void)view_fail(
-            v, err, "cannot read the applied state of shard %s on this node (its position in the Raft log)",
-            aba);
+        (void)view_fail(v, err,
+                        "cannot read the applied state of shard %s on this node (its position in the Raft "
+                        "log)" VIEW_CHECK_DAMAGE,
+                        aba);
         goto err_after_object;
     }
     if (live != NULL) {
@@ -611,7 +616,7 @@ json_t *view_shard(struct view *v, const struct shard_status *live)
             goto err_after_object;
         }
     } else if (err != SG_NOTFOUND) {
-        (void)view_fail(v, err, "cannot read the settings of shard %s on this node", aba);
+        (void)view_fail(v, err, "cannot read the settings of shard %s on this node" VIEW_CHECK_DAMAGE, aba);
         goto err_after_object;
     }
     arena_release(&a);
@@ -648,7 +653,7 @@ json_t *view_settings(struct view *v, struct bytes *out)
         (void)view_fail(v, SG_UNAVAILABLE, "shard %s has no settings yet. Try again",
                         aba_text(v->routing_number, aba));
     } else {
-        (void)view_fail(v, err, "cannot read the settings of shard %s on this node",
+        (void)view_fail(v, err, "cannot read the settings of shard %s on this node" VIEW_CHECK_DAMAGE,
                         aba_text(v->routing_number, aba));
     }
     arena_release(&a);

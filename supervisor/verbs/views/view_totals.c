@@ -65,7 +65,8 @@ static bool add_dates(struct view *v, const struct file_row *f, json_t *o, json_
     arena_release(&one);
     arena_release(&a);
     return err == SG_OK ||
-           view_fail(v, err, "cannot read the entries of file %" PRIu64 " from this node's replica",
+           view_fail(v, err,
+                     "cannot read the entries of file %" PRIu64 " from this node's replica" VIEW_CHECK_DAMAGE,
                      f->seal.file);
 }
 

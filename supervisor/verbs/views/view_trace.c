@@ -121,7 +121,7 @@ static enum sg_err trace_sealed(struct view *v, json_t *o, json_t *steps, const 
     int64_t removed_ms = 0;
     enum sg_err err = state_file(v->rows, row->file, &a, &f);
     if (err == SG_NOTFOUND && state_draft(v->rows, &a, &draft) == SG_OK && draft.seal.file == row->file) {
-        step(steps, "sealing", draft.time_ms, draft.index, span_str("its file is being sealed"));
+        step(steps, "sealing", draft.time_ms, draft.index, span_str("its file is being built"));
         err = SG_OK;
     } else if (err == SG_NOTFOUND && state_file_removed(v->rows, row->file, &removed_ms) == SG_OK) {
         step(steps, "removed", removed_ms, 0, span_str("its file passed the retention period"));
@@ -212,7 +212,8 @@ json_t *view_trace(struct view *v, struct span id)
     if (o != NULL) {
         json_t *steps = json_array();
         view_add(o, "v", json_integer(1));
-        step(steps, "accepted", row.accepted_ms, row.index, span_str("committed by a quorum and applied"));
+        step(steps, "accepted", row.accepted_ms, row.index,
+             span_str("stored on a majority of the shard's replicas"));
         err = add_holds(v, steps, &row, t.id, &seen);
         err = err == SG_OK ? add_formers(v, steps, &row) : err;
         if (err == SG_OK && row.file != 0) {
@@ -225,7 +226,8 @@ json_t *view_trace(struct view *v, struct span id)
     }
     arena_release(&a);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the payment's history from this node's replica");
+        (void)view_fail(v, err,
+                        "cannot read the payment's history from this node's replica" VIEW_CHECK_DAMAGE);
         json_decref(o);
         return NULL;
     }

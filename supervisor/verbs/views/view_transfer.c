@@ -233,7 +233,8 @@ json_t *view_one_payment(struct view *v, const struct transfer_row *row, const s
     json_t *o = NULL;
     enum sg_err err = view_payment(v, &(struct payment_viewer){.arena = a}, row, t, PAYMENT_NONE, &o);
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the payment's status from this node's replica");
+        (void)view_fail(v, err,
+                        "cannot read the payment's status from this node's replica" VIEW_CHECK_DAMAGE);
     }
     return o;
 }
@@ -251,8 +252,11 @@ static bool fail_missing(struct view *v, struct span id, const char *text)
     (void)aba_text(v->routing_number, aba);
     if (err != SG_OK) {
         return err == SG_NOTFOUND
-                   ? view_fail(v, err, "shard %s has no payment with ID %s", aba, text)
-                   : view_fail(v, err, "cannot read payment %s from this node's replica", text);
+                   ? view_fail(v, err,
+                               "shard %s has no payment with ID %s. Check the ID and the routing number", aba,
+                               text)
+                   : view_fail(v, err, "cannot read payment %s from this node's replica" VIEW_CHECK_DAMAGE,
+                               text);
     }
     if (was.ahead_ms != 0) {
         return view_fail(
@@ -301,9 +305,9 @@ static bool check_originals(struct view *v, const struct transfer *t)
                          "submitted by " SPAN_FMT ". Reading it needs the role read.",
                          SPAN_ARG(v->submitter));
     }
-    return err == SG_OK ||
-           view_fail(v, err,
-                     "cannot read the original payment that this one refers to from this node's replica");
+    return err == SG_OK || view_fail(v, err,
+                                     "cannot read the original payment that this one refers to from this "
+                                     "node's replica" VIEW_CHECK_DAMAGE);
 }
 
 bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct transfer_row *row,
@@ -329,8 +333,9 @@ bool view_transfer_find(struct view *v, struct span id, struct arena *a, struct 
     if (err == SG_NOTFOUND) {
         return fail_missing(v, id, span_cstr(id, text, sizeof text));
     }
-    return err == SG_OK || view_fail(v, err, "cannot read payment %s from this node's replica",
-                                     span_cstr(id, text, sizeof text));
+    return err == SG_OK ||
+           view_fail(v, err, "cannot read payment %s from this node's replica" VIEW_CHECK_DAMAGE,
+                     span_cstr(id, text, sizeof text));
 }
 
 /* Set *out to a payment's 15-digit trace number, or leave it if there is none. Return false with v->err. */
@@ -341,7 +346,7 @@ static bool find_trace_number(struct view *v, const struct transfer_row *row, st
     err = err == SG_OK ? state_trace_number(v->rows, &f.seal, row->trace, out) : err;
     /* SG_NOTFOUND: its file is still being sealed, or retention has removed it. */
     return err == SG_OK || err == SG_NOTFOUND ||
-           view_fail(v, err, "cannot read the payment's file from this node's replica");
+           view_fail(v, err, "cannot read the payment's file from this node's replica" VIEW_CHECK_DAMAGE);
 }
 
 json_t *view_transfer(struct view *v, struct span id)
@@ -420,7 +425,7 @@ json_t *view_transfers(struct view *v, uint64_t after_seq, struct span state_tex
         }
     }
     if (err != SG_OK) {
-        (void)view_fail(v, err, "cannot read the payments from this node's replica");
+        (void)view_fail(v, err, "cannot read the payments from this node's replica" VIEW_CHECK_DAMAGE);
         goto err_after_list;
     }
     arena_release(&a);

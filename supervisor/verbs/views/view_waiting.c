@@ -36,7 +36,8 @@ bool view_next_cutoff(struct view *v, const struct view_args *a, json_t *shard)
                                                              {c.pending_credit.n - c.held.credit.n}})));
     arena_release(&arena);
     return err == SG_OK || err == SG_NOTFOUND ||
-           view_fail(v, err, "cannot read the shard's next cutoff from this node's replica");
+           view_fail(v, err,
+                     "cannot read the shard's next cutoff from this node's replica" VIEW_CHECK_DAMAGE);
 }
 
 enum sg_err view_next_window(struct rows *rows, const struct settings *s, const struct zone *zone,
@@ -123,7 +124,7 @@ static enum sg_err say_recorded(const struct view *v, const struct file_row *f, 
         uint64_t after = c.next_event > ALERT_EVENTS_SEARCHED ? c.next_event - ALERT_EVENTS_SEARCHED : 0;
         err = state_events(v->rows, after, ALERT_EVENTS_SEARCHED, a, &events, &count);
     }
-    bytes_printf(out, "not uploaded, and only the running leader knows the upload's progress");
+    bytes_printf(out, "not uploaded yet; only the running leader knows how far the upload is");
     for (size_t i = count; err == SG_OK && i > 0; i--) {
         const struct event_row *e = &events[i - 1];
         if (span_is(e->kind, event_kind(EVENT_FILE_UPLOADED)) && e->index < f->seal_index) {
@@ -164,7 +165,7 @@ static enum sg_err say_why(const struct view *v, const struct shard_status *live
         bytes_printf(out, "on hold: %s. Run 'shardgate files show %" PRIu64 " --shard %s'",
                      reason_shown(f->reason, a), f->seal.file, aba);
     } else if (is_held) {
-        bytes_printf(out, "an operator paused its upload. See the holds");
+        bytes_printf(out, "an operator paused its upload, which waits until the hold is released or expires");
     } else if (partner.state != FILE_UPLOADED && f->state == FILE_SEALED) {
         bytes_printf(out, "file %" PRIu64 " must reach the bank first", f->waits_for);
     } else if (live != NULL && live->group.is_leader) {
@@ -239,5 +240,6 @@ bool view_waiting(struct view *v, const struct view_args *a, json_t *shard)
     view_add(shard, "waiting_count", view_number(total));
     arena_release(&arena);
     return err == SG_OK ||
-           view_fail(v, err, "cannot read the shard's waiting files from this node's replica");
+           view_fail(v, err,
+                     "cannot read the shard's waiting files from this node's replica" VIEW_CHECK_DAMAGE);
 }

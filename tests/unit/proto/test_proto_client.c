@@ -169,7 +169,7 @@ static void test_request_refused(void **state)
         {"a routing number of ten digits", ten_digits, "more than nine digits"},
         {"a sec of a later version", foreign_sec, "a payment in the request has"},
         {"a day that cannot be expressed", impossible_day, "a payment in the request has"},
-        {"an argument without a name", nameless_arg, "an argument of the request"},
+        {"an argument without a name", nameless_arg, "an argument in the request"},
     };
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct arena a = ARENA_INIT;

@@ -69,7 +69,7 @@ static void changes_are_used(void **state)
         returned_open(&w);
         assert_says(correct(&w, "n0", 100, &t), "the bank has sent no NOC");
         returned_answer(&w, &rows[i].change, 1, RETURNED_SETTLED, BANK_SLIP_NONE);
-        assert_says(correct(&w, "n1", 0, &t), "give the amount of the next payment");
+        assert_says(correct(&w, "n1", 0, &t), "needs its own amount");
         assert_says(correct(&w, "n1", 100, &t), "");
         assert_true(rows[i].account == NULL ? span_eq(t.account, sample.account)
                                             : span_is(t.account, rows[i].account));

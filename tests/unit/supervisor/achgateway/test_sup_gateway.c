@@ -117,13 +117,13 @@ static void test_objects_that_are_no_files(void **state)
         {"an entry that is none",
          "{\"fileHeader\":{\"immediateDestination\":\"1\",\"immediateOrigin\":\"1\"},\"batches\":[{"
          "\"entryDetails\":[1]}]}",
-         "batches[0].entryDetails[0].transactionCode: expected an object"},
+         "batches[0].entryDetails[0].transactionCode: expected a JSON object"},
         {"two amounts in different cases", WITH("", "", ",\"Amount\":2"), "amount: this key occurs twice"},
         {"addenda that would be lost", WITH("", "", ",\"addenda05\":{}"), "addenda05: expected a list"},
         {"an accent in an account", WITH("", "", ",\"DFIAccountNumber\":\"1\\u00c0\""),
          "only printable ASCII"},
         {"IAT with the domestic layout", WITH("", ",\"standardEntryClassCode\":\"IAT\"", ""),
-         "belong in IATBatches"},
+         "must be in the list IATBatches"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

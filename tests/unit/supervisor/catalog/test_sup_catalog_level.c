@@ -32,7 +32,7 @@ static void a_level_moves_by_the_log_and_never_back(void **state)
     assert_int_equal(r->model->level.level, 1);
     r->level = 2;
     assert_int_equal(apply_one(r, catalog_rig_node(r, 4, "n4", "n4", 4)), SG_CONFLICT);
-    assert_non_null(strstr(r->why, "the change needs format version 2, but the catalog is at version 1"));
+    assert_non_null(strstr(r->why, "the change needs format version 2, but the cluster is at version 1"));
     r->level = 1;
     /* A key of level 2 waits for it. */
     assert_int_equal(catalog_rig_plan(r, "defaults: {finalize_upgrade_after: 1h}\n", &plan), SG_INVALID);

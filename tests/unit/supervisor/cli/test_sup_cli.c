@@ -489,7 +489,7 @@ static void a_stopped_replica_has_no_digest_of_its_own(void **state)
     assert_prints(f, "is not serving its replica");
     f->json[REQUEST_HASH] = "{\"applied_index\":7,\"digest\":\"aa\"}"; /* Whose is it? */
     assert_int_equal(cli_run(f, line), CLI_FAILED);
-    assert_prints(f, "its response is invalid");
+    assert_prints(f, "the node's response is invalid");
 }
 
 /* --- apply ---------------------------------------------------------------------------------- */

@@ -42,7 +42,7 @@ static void a_flush_takes_its_time(void **state)
     assert_int_not_equal(stat(path, &st), 0); /* It leaves nothing. */
     (void)snprintf(path, sizeof path, "%.*s/none", TEST_DIR_SIZE, dir.path);
     assert_int_equal(disk_measure(path, 0, 1, &pace, why, sizeof why), SG_IO);
-    assert_non_null(strstr(why, "/none: cannot create a file: No such file or directory"));
+    assert_non_null(strstr(why, "/none: cannot create a test file: No such file or directory"));
     test_dir_remove(&dir);
 }
 
