@@ -456,6 +456,10 @@ def test_what_is_in_doubt_and_what_is_not_ours():
         reversal = {"id": "back", "routing_number": A, "reverses": debit["id"]}
         check("Resolve that first" in c.submit([reversal])[0]["reason"], "its money may be back already")
         same(c.ask("transfers", "show", debit["id"], "--shard", A)["open_exceptions"], 1, "the payment says so")
+        said = c.cli("files", "answer", A, 1, "--as", "rejected", "--entries", debit["id"], "--reason", "by phone").stderr
+        check("resolve the exception first" in said, f"a rejection while the exception is open: {said}")
+        said = c.cli("transfers", "cancel", credit["id"], "--shard", A).stderr
+        check("too late" in said and "submit a reversal" in said, f"a cancel after the upload: {said}")
 
         foreign = returned(sent.data, [(ids.index(credit["id"]), "R03", "", None)]).replace(f"799R03{A[:8]}".encode(), b"799R0399999999")
         d.put(foreign)
