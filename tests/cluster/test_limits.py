@@ -94,7 +94,8 @@ def test_many_files_need_no_more_memory_than_a_few():
         paths = [saved(c.dir, f"{i}.ach", (line.replace("0930A", f"09{i:02}A") for line in nacha_lines(3, 10000))) for i in range(9)]
         done = capped("transfers", "submit", *paths, cpu_s=60, status=0, c=c)
         check(done.peak_mib < 100, f"nine files took {done.peak_mib:.0f} MiB")
-        same(collections.deque(done.out, 1)[0], "270000 accepted (240000 on hold as suspected duplicates), 0 already submitted, 0 rejected\n", "the total")
+        same(collections.deque(done.out, 1)[0],
+             "270000 accepted (240000 on hold as suspected duplicates), 0 already submitted, 0 rejected\n", "the total")
         wrong = saved(c.dir, "wrong.ach", (line.replace("622091000019", "622091000018") for line in nacha_lines(3, 10000)))
         done = capped("transfers", "submit", *[wrong] * 400, cpu_s=60, c=c)
         check(done.peak_mib < 100, f"400 wrong files took {done.peak_mib:.0f} MiB")
