@@ -268,8 +268,7 @@ static void find_misfits(struct draft *d)
         encode_quarantine(d, misfits, count);
         d->count = 0;
     } else {
-        set_broken(j, "the built file is invalid, and the fault cannot be traced to a single payment",
-                   d->file.why);
+        set_broken(j, "the built file is invalid, and no payment caused it", d->file.why);
     }
 }
 
