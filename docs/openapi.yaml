@@ -32,7 +32,7 @@ paths:
       - name: columns
         in: query
         required: false
-        description: 'CSV: the column for each field whose header is not recognized, such as amount=Take Home.'
+        description: 'CSV: the column for each field whose header is not recognized, such as amount=Take Home; ignore=HEADER skips one.'
         schema: {type: string}
       - name: defaults
         in: query
@@ -213,7 +213,7 @@ paths:
       - name: from
         in: query
         required: false
-        description: Start after this sequence number (SEQ).
+        description: Start after the payment with this sequence number (the column SEQ).
         schema: {type: integer, format: int64, minimum: 0}
       - name: limit
         in: query
@@ -350,7 +350,7 @@ paths:
       - name: force
         in: query
         required: false
-        description: 'For a submitted NACHA file that has not arrived yet: reject it when it arrives (needs --shard).'
+        description: Cancel a NACHA file in advance, so that it is rejected if it is submitted later (needs --shard).
         schema: {type: boolean}
       responses:
         '200':
@@ -427,7 +427,7 @@ paths:
                 attempts: 1
                 uploaded_at: '2026-12-27T13:07:33.317Z'
                 steps:
-                - {what: accepted, time: '2026-12-27T13:07:32.951Z', index: 8, text: committed by a quorum and applied}
+                - {what: accepted, time: '2026-12-27T13:07:32.951Z', index: 8, text: stored on a majority of the shard's replicas}
         default: {$ref: '#/components/responses/Problem'}
   /v1/find/{aba}:
     get:
@@ -841,7 +841,7 @@ paths:
       - name: date
         in: query
         required: false
-        description: 'Only this day, in the shard''s time zone (default: all time).'
+        description: 'Count only this day, in the shard''s time zone (default: all time).'
         schema: {type: string, format: date}
       - name: stale
         in: query
@@ -1781,8 +1781,8 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                from: {type: integer, format: int64, minimum: 0, description: 'Continue from this position: the field ''next'' of a previous response
-                    in which ''more'' is true.'}
+                from: {type: integer, format: int64, minimum: 0, description: 'Continue a reversal that is not finished: pass the field ''next''
+                    of the previous response, if its field ''more'' is true.'}
                 originator: {type: string, description: Only payments of this originator.}
                 submitted_file: {type: string, description: 'Only payments of this submitted NACHA or CSV file, by the ID that ''transfers submit''
                     printed for it.'}
@@ -1858,7 +1858,7 @@ paths:
     get:
       operationId: getReturnsAbaId
       tags: [payments]
-      summary: Show one return, notification of change (NOC), or either one that needs review
+      summary: Show one return or notification of change (NOC), including one that needs review
       description: Needs the role `read`.
       parameters:
       - name: aba
@@ -2410,7 +2410,7 @@ paths:
     get:
       operationId: getDoctor
       tags: [cluster]
-      summary: Check the node that answers, and its machine
+      summary: Check the health of the one node that receives the request, and of its machine
       description: Needs the role `read`.
       responses:
         '200':
@@ -2714,8 +2714,8 @@ paths:
                 zone: UTC
                 next_cutoff: null
                 waiting:
-                - {file: 5, state: sealed, entries: 1, debit_cents: 0, credit_cents: 122, window: 2026-12-27 M5, upload_by: null, why: an operator
-                    paused its upload. See the holds}
+                - {file: 5, state: sealed, entries: 1, debit_cents: 0, credit_cents: 122, window: 2026-12-27 M5, upload_by: null, why: 'an operator
+                    paused its upload, which waits until the hold is released or expires'}
                 waiting_count: 1
                 leader_changes:
                 - {term: 2, time: '2026-12-27T13:07:32.383Z', leader: n1, from: null, cause: startup, text: election after the shard or its nodes
@@ -4140,7 +4140,7 @@ paths:
     post:
       operationId: postEndpointsEndpointProbe
       tags: [cluster]
-      summary: Test an endpoint from the node that answers
+      summary: Test a bank endpoint from the one node that receives the request
       description: Needs the role `operate`.
       parameters:
       - name: endpoint
@@ -5021,7 +5021,7 @@ paths:
     get:
       operationId: getHashAba
       tags: [cluster]
-      summary: Get the digest of one replica's state
+      summary: Get the checksum of one replica's data, to compare it with the other replicas
       description: Needs the role `read`.
       parameters:
       - name: aba
