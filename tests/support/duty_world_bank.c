@@ -348,6 +348,8 @@ static void request_run(struct world_request *q)
                                       : run_op(w, q->request, q->verdict == WORLD_HALF);
         if (q->verdict == WORLD_RUN || q->verdict == WORLD_HOLD) {
             q->request->answer = answer;
+        } else if (q->request->op == BANK_READ) { /* Only BANK_OK comes with content. */
+            bytes_release(&q->request->content);
         }
     }
     if (w->is_bank_quick) {
