@@ -10,7 +10,8 @@ static bool is_answered(const struct bank_request *r)
 
 bool known_is_reached(const struct bank_request *r)
 {
-    return is_answered(r) || r->is_entry_fault || (r->op == BANK_PROBE && r->found != BANK_CLASS_UNKNOWN);
+    return is_answered(r) || r->is_entry_fault || bank_is_of_node(r->op) ||
+           (r->op == BANK_PROBE && r->found != BANK_CLASS_UNKNOWN);
 }
 
 static void note_failure(struct bank_report *o, const struct bank_request *r, int64_t wall_ms)

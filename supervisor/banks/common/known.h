@@ -24,7 +24,8 @@ static inline bool known_writes_file(const struct bank_request *r)
     return r->op == BANK_CREATE || r->op == BANK_WRITE;
 }
 /* Was the endpoint reached? A name that is there, or is not, is an answer; less than the full
- * class is an endpoint that was reached and looked at. */
+ * class is an endpoint that was reached and looked at. A file that cannot be encrypted or unpacked
+ * says nothing about the next one, so those requests always count as reached. */
 bool known_is_reached(const struct bank_request *r);
 /* r is answered, after took_us. now_ms: monotonic. */
 void known_note(struct known *k, const struct bank_request *r, uint64_t took_us, uint64_t now_ms,

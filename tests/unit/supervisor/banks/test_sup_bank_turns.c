@@ -317,6 +317,23 @@ static void test_optional_requests_open_no_circuit_breaker(void **state)
     counter_close(&c);
 }
 
+static void test_bad_inbound_files_fail_no_others(void **state)
+{
+    (void)state;
+    struct counter c;
+    counter_open(&c);
+    for (unsigned i = 0; i < 4 * BANK_TRIAL_FAILURES; i++) {
+        struct asked *a = &c.asked[c.asked_count++];
+        enum bank_op op = i < 2 * BANK_TRIAL_FAILURES || i % 2 == 0 ? BANK_UNPACK : BANK_ENCRYPT;
+        *a = (struct asked){.request = {.op = op, .endpoint = &c.endpoints[0], .done = on_done}};
+        bank_send(c.bank, &a->request);
+        (void)test_loop_run(c.t);
+        assert_int_equal(at_work(&c, 0), 1);
+        (void)counter_answer(&c, 0, BANK_FAILED);
+    }
+    counter_close(&c);
+}
+
 /* A person who asks gets a try of its own, whatever failed before. */
 static void test_a_person_may_try_at_any_time(void **state)
 {
@@ -491,6 +508,7 @@ int main(void)
         cmocka_unit_test(test_what_is_due_first_goes_first),
         cmocka_unit_test(test_an_endpoint_on_trial),
         cmocka_unit_test(test_optional_requests_open_no_circuit_breaker),
+        cmocka_unit_test(test_bad_inbound_files_fail_no_others),
         cmocka_unit_test(test_a_person_may_try_at_any_time),
         cmocka_unit_test(test_a_request_may_be_withdrawn),
         cmocka_unit_test(test_real_servers_that_hang),
