@@ -578,6 +578,9 @@ enum sg_err catalog_plan(const struct catalog_model *m, const struct cluster_set
                        newer, LEVEL_CATALOG, m->level.level);
         return SG_INVALID;
     }
+    if (catalog_check_read_back(m, wanted, why, why_size) != SG_OK) {
+        return SG_INVALID;
+    }
     warn_of_clear(&p);
     warn_of_retention(&p);
     merge_endpoints(&p);

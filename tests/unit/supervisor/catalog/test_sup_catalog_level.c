@@ -99,6 +99,7 @@ static void sftp_waits_for_its_level(void **state)
 }
 
 #define SERVER "kind: ftp, host: 127.0.0.1, user: u, password: p, "
+#define DIRECT SERVER "drop_dir: /direct, staging_dir: /unused, rename: none, "
 #define ONE_FOLDER SERVER "drop_dir: /in, staging_dir: /in"
 
 static void drop_boxes_wait_for_their_level(void **state)
@@ -110,6 +111,11 @@ static void drop_boxes_wait_for_their_level(void **state)
         {"endpoints:\n  a: {" SERVER "drop_dir: /in, staging_dir: /st, rename: none, write_only: true}\n",
          {"write_only needs format version 3", NULL}},
         {"endpoints:\n  a: {" ONE_FOLDER ", temp_suffix: .tmp}\n", {"must not be the drop_dir", NULL}},
+        {"endpoints:\n  a: {" DIRECT "confirm: hash}\n",
+         {NULL, "cannot be read back first. Set confirm: size"}},
+        {"endpoints:\n  a: {" DIRECT "confirm: readback}\n", {NULL, "cannot be read back first"}},
+        {"endpoints:\n  a: {kind: directory, drop_dir: /in, staging_dir: /st, rename: none}\n", {NULL, NULL}},
+        {"endpoints:\n  old: {" DIRECT "confirm: hash, settle: 5s}\n", {NULL, NULL}},
         {"endpoints:\n  a: {" ONE_FOLDER "}\n", {"must not be the drop_dir", "set temp_suffix"}},
         {"endpoints:\n  a: {" ONE_FOLDER ", temp_suffix: .tmp}\n  b: {" ONE_FOLDER ", temp_suffix: .tmp}\n",
          {"must not be the drop_dir", NULL}},
@@ -124,6 +130,9 @@ static void drop_boxes_wait_for_their_level(void **state)
     for (r->level = 1; r->level < LEVEL_DROP_BOXES;) {
         assert_int_equal(apply_one(r, level_change(r, r->level + 1, level_program(r->level + 1))), SG_OK);
         r->level++;
+        if (r->level < LEVEL_DROP_BOXES) {
+            catalog_rig_applied(r, "endpoints:\n  old: {" DIRECT "confirm: hash}\n");
+        }
         for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
             struct catalog_plan plan;
             const char *refusal = rows[i].refusals[r->level - 2];
