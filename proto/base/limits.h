@@ -577,6 +577,7 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define CONFIRM_SLOW_MS 10000     /* No majority with equal rows: people are told. */
 #define UPLOAD_RESENDS_MAX 3      /* Automatic resends of one upload attempt, with on_doubt: resend. */
 #define BANK_PROBE_BYTES 512      /* The probe's test file. Smaller than any ACH file. */
+#define BANK_PROBE_STRAYS_MAX 3   /* Test files left at a bank before automatic probes stop writing. */
 #define BANK_PROBE_FRESH_MS 10000 /* A probe that passed answers for others this long. */
 #define BANK_READ_MAX_BYTES (64u << 10) /* Of a small file of the bank's. */
 #define BANK_PART_MAX_BYTES (4u << 20)  /* Of a larger one, read at once. */
@@ -637,6 +638,7 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define INBOUND_SIZE_MAX_BYTES (256u << 20)  /* Of one file: a million returns have 190 MB. */
 #define INBOUND_KEPT_MAX_BYTES (1ull << 30)  /* Of all of a shard; the oldest that ended go for new ones. */
 #define INBOUND_PIECE_BYTES (128u << 10)     /* Of a file, in one log entry and one row; the last has less. */
+#define INBOUND_FRONT_BYTES 4096             /* The start of a file, which shows how it is wrapped. */
 #define INBOUND_PACKED_MAX_BYTES (32u << 20) /* Of one that is encrypted, or an archive, */
 #define INBOUND_PACKED_FILES_MAX 100         /* of which so many files are taken. */
 #define INBOUND_PIECES_AT_ONCE 4             /* So many of them are on their way into the log. */

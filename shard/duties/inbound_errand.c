@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "shard/ach/inbound/wrapping.h"
 
 void errand_free(struct inbound_errand *x)
 {
@@ -288,13 +289,17 @@ const struct inbound_settings *errand_source(const struct inbound_errand *x, str
     return best;
 }
 
-bool errand_is_packed(const struct inbound_settings *d, struct span front)
+bool errand_is_packed(const struct inbound_errand *x, struct span front)
 {
-    const uint8_t *p = front.p;
-    if (d->signed_by_count > 0 || front.n < 4) {
-        return d->signed_by_count > 0;
+    const struct inbound_settings *d = errand_dir(x);
+    const bool names_cause = x->owner->env->level >= LEVEL_READ_ONCE;
+    const enum wrapping wrapping = wrapping_of(front);
+    if (d->signed_by_count > 0 || errand_source(x, d->dir, span_str(x->label))->signed_by_count > 0) {
+        return true;
     }
-    bool is_gzip = p[0] == 0x1f && p[1] == 0x8b;
-    bool is_zip = memcmp(p, "PK\3\4", 4) == 0;
-    return (d->unpacks && (is_gzip || is_zip)) || (d->decrypt.n > 0 && bank_is_message(front));
+    if (wrapping == WRAPPING_GZIP || wrapping == WRAPPING_ZIP) {
+        return d->unpacks || names_cause;
+    }
+    bool is_readable = wrapping == WRAPPING_PGP_CLEARTEXT;
+    return wrapping != WRAPPING_NONE && (d->decrypt.n > 0 || (names_cause && !is_readable));
 }

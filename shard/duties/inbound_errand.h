@@ -169,8 +169,9 @@ void errand_finish(struct inbound_errand *x);
 /* Return the entry of the settings that says how to open this file, or NULL. The strictest matching entry wins. */
 const struct inbound_settings *errand_source(const struct inbound_errand *x, struct span dir,
                                              struct span name);
-/* Return true if the file must pass BANK_UNPACK: it is encrypted, is an archive, or needs a signature. */
-bool errand_is_packed(const struct inbound_settings *d, struct span front);
+/* Return true if the current file must pass BANK_UNPACK: it is encrypted, is an archive, or needs a signature. If a
+ * setting is missing, that request says which, and the file can be retried. */
+bool errand_is_packed(const struct inbound_errand *x, struct span front);
 /* This one is: what is in it is taken as files of their own. */
 void errand_unpack(struct inbound_errand *x, const struct inbound_row *packed);
 /* Take the next file out of it. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "proto/base/fault.h"
+#include "shard/ach/inbound/wrapping.h"
 #include "shard/duties/inbound_errand.h"
 
 #define CONTROL_CHARS 55 /* Of a file control record, before the blanks at its end. */
@@ -121,6 +122,21 @@ static void on_stored(void *owner, enum sg_err err, const struct command_result 
     }
 }
 
+/* A file that an operator has loaded belongs to no directory, so nothing says how to open it. */
+static enum sg_err check_unwrapped(struct inbound_errand *x, struct rows *rows, const struct inbound_row *row)
+{
+    struct bytes front = BYTES_NONE;
+    enum sg_err err = state_inbound_read(rows, row, 0, &front);
+    enum wrapping wrapping = wrapping_of(span_bytes(&front));
+    if (wrapping != WRAPPING_NONE && wrapping != WRAPPING_PGP_CLEARTEXT) {
+        x->flaw =
+            "the file is an OpenPGP message or an archive. Decrypt or unpack it, and load the result with "
+            "'shardgate inbound put ABA FILE'";
+    }
+    bytes_release(&front);
+    return err;
+}
+
 static void compare_run(struct work *w)
 {
     struct inbound_errand *x = CONTAINER_OF(w, struct inbound_errand, work);
@@ -133,6 +149,9 @@ static void compare_run(struct work *w)
         r.rows.keys = e->keys;
         x->err = state_inbound(&r.rows, x->number, &a, &row);
         x->err = x->err == SG_OK ? state_inbound_compare(&r.rows, &row) : x->err;
+        if (x->err == SG_OK && row.dir.n == 0) {
+            x->err = check_unwrapped(x, &r.rows, &row);
+        }
         duty_read_end(&r);
     }
     arena_release(&a);
@@ -318,10 +337,8 @@ static void hash_done(struct work *w)
 static void store(struct inbound_errand *x)
 {
     struct duty_env *e = x->owner->env;
-    const struct inbound_settings *d = errand_dir(x);
-    const struct inbound_settings *source = errand_source(x, d->dir, span_str(x->label));
     x->size_bytes = x->part.n;
-    x->is_packed = errand_is_packed(d, span_bytes(&x->part)) || source->signed_by_count > 0;
+    x->is_packed = errand_is_packed(x, span_bytes(&x->part));
     x->work = (struct work){.run = hash_run, .done = hash_done};
     x->is_away = true;
     e->outstanding_count++;

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "proto/base/charset.h"
 #include "proto/base/mem.h"
 
 const char *bank_answer_name(enum bank_answer a)
@@ -190,36 +189,6 @@ void bank_list_drop(struct bank_request *r)
 }
 
 /* --- Unpacked -------------------------------------------------------------------------- */
-
-struct span bank_armored(struct span data)
-{
-    static const char *const lines[] = {"-----BEGIN PGP MESSAGE", "-----BEGIN PGP SIGNED MESSAGE"};
-    size_t at = charset_mark_size(data);
-    while (at < data.n && data.p[at] <= ' ') {
-        at++;
-    }
-    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
-        size_t n = strlen(lines[i]);
-        if (data.n - at > n && memcmp(data.p + at, lines[i], n) == 0) {
-            return span_of(data.p + at, data.n - at);
-        }
-    }
-    return SPAN_NONE;
-}
-
-/* RFC 9580, 4.2: the first bit of the first byte says so, and that of texts with a byte order mark, of pictures and of old
- * spreadsheets, too. But the bits behind it say of what kind the packet is, and not every kind begins a message. */
-bool bank_is_message(struct span data)
-{
-    enum { SHORTEST_BYTES = 23 };
-    static const unsigned char first[] = {1, 2, 3, 4, 8, 9, 10, 18, 20};
-    unsigned byte = data.n >= SHORTEST_BYTES ? data.p[0] : 0;
-    unsigned kind = (byte & 0x40u) != 0 ? byte & 0x3fu : (byte & 0x3cu) >> 2;
-    bool is_picture =
-        byte == 0x89 && data.p[1] == 'P'; /* PNG begins as a signature of over 20,000 bytes would. */
-    bool is_binary = (byte & 0x80u) != 0 && !is_picture && memchr(first, (int)kind, sizeof first) != NULL;
-    return is_binary || bank_armored(data).n > 0;
-}
 
 struct span bank_unpacked_name(struct span name)
 {

@@ -87,6 +87,8 @@ struct bank_key {
     char fingerprint[GPG_FINGERPRINT_SIZE + 1];
 };
 
+struct strays;
+
 /* Caller-allocated, the caller's again in done(). Everything it points to must
  * stay valid until then. */
 struct bank_request {
@@ -110,6 +112,7 @@ struct bank_request {
     struct sha256 sha256; /* CREATE: of data, to confirm against. Answer of ENCRYPT: of content. */
     bool is_named;        /* ENCRYPT: the message carries the file's name. */
     bool is_anew;         /* PROBE: one that passed a moment ago does not answer for it. */
+    bool is_manual;       /* PROBE: an operator asked for it, so it writes a test file in any case. */
     /* CREATE, RENAME, SYNC: what the sender relies on. HOLD: a rename in two steps will do, and
      * what the endpoint can't flush is not. Anything else: atomic and flushed, or refused. */
     enum bank_class promise;
@@ -153,6 +156,7 @@ struct bank_request {
         is_cut; /* LIST: the directory was not read to its end (BANK_VISITS_MAX). READ: the file is longer. */
     char text[BANK_TEXT_SIZE]; /* For people: what was tried, what the bank said. */
     void *impl_data;           /* The implementation's. */
+    struct strays *strays; /* PROBE, from the agent to a transport: test files that earlier probes left. */
 };
 
 /* What is known of an endpoint on this node since it started. Times are Unix time in
@@ -196,11 +200,6 @@ static inline size_t bank_read_max(const struct bank_request *r)
     return r->max_bytes != 0 ? r->max_bytes : BANK_READ_MAX_BYTES;
 }
 
-/* Return the OpenPGP message in data from its armor line on, or nothing if data does not begin with armor. A byte order
- * mark and blank lines may come first. */
-struct span bank_armored(struct span data);
-/* Return true if data begins as an OpenPGP message does. */
-bool bank_is_message(struct span data);
 /* Return a name without the extensions of encryption and archives: "RET.ach.pgp" holds "RET.ach". */
 struct span bank_unpacked_name(struct span name);
 /* What an UNPACK has found: files one after the other. false: there are no more. */

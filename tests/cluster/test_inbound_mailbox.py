@@ -1,5 +1,6 @@
 """No inbound file is lost or passed over: a mailbox that delivers each file once, odd entries, and the bank's signature."""
 
+import gzip
 import json
 import os
 
@@ -31,6 +32,14 @@ def states(c, aba):
 
 def row(c, aba, name):
     return next(f for f in c.ask("inbound", "list", aba)["inbound"] if f["name"] == name)
+
+
+def retry(c, name):
+    """Retries a file of shard A if it has failed, and returns its state before that."""
+    found = row(c, A, name)
+    if found["state"] == "failed":
+        c.run("inbound", "retry", A, found["id"])
+    return found["state"]
 
 
 def test_a_read_once_mailbox_and_odd_entries():
@@ -74,28 +83,47 @@ def test_a_read_once_mailbox_and_odd_entries():
         until("the incomplete file is reported", lambda: states(c, A)["half"] == "failed")
         same(len(c.run("inbound", "get", A, row(c, A, "half")["id"]).stdout), 190, "what arrived of it")
 
-        wanted = {"a.ret": "done", "b?c.ret": "failed", "daily": "failed", "latest": "failed", "y %C3%A9.ret": "done",
-                  "z.ret": "done"}
+        # An FTP listing has one name per line, so a name with a line break is reported as two.
+        wanted = {"a.ret": "done", "b": "failed", "c.ret": "failed", "daily": "failed", "latest": "failed",
+                  "y %C3%A9.ret": "done", "z.ret": "done"}
         until("each entry is taken or reported", lambda: states(c, B) == wanted)
 
 
-def test_signed_by_and_a_missing_directory():
+def test_signed_by_and_what_is_missing():
     with Cluster() as c:
         keys = Keys(c)
-        place = os.path.join(Bank(c, A).dir, "outbox")
+        bare = outbox(Bank(c, A))
+        place = bare + "-signed"
+        signed_dir = f"{{dir: {place}, kind: acks, every: 1s, decrypt: keys, signed_by: [{keys.bank}]}}"
+
+        def sign(text):
+            return keys.run("--local-user", "bank", "--sign", given=text).stdout
+
         c.start()
         c.run("upgrade", "finalize")
-        c.apply(settings(A, more={"inbound": f"[{{dir: {place}, kind: acks, every: 1s, decrypt: keys, signed_by: [{keys.bank}]}}]"}))
+        c.apply(settings(A, more={"inbound": f"[{signed_dir}]"}))
         until("status shows the missing directory", lambda: states(c, A) == {".": "failed"} and c.troubles())
         os.makedirs(place)
         c.wait_untroubled()
 
-        lay(place, "signed.pgp", keys.run("--local-user", "bank", "--sign", given=b"from the bank\n").stdout)
+        lay(place, "signed.pgp", sign(b"from the bank\n"))
         lay(place, "plain", b"from anyone\n")
-        wanted = {".": "failed", "signed.pgp": "done", "signed": "done", "plain": "failed"}
+        lay(bare, "bare.pgp", sign(b"not readable yet\n"))
+        lay(bare, "bare.gz", gzip.compress(b"in an archive\n"))
+        lay(bare, "../by-hand.gz", gzip.compress(b"loaded by hand\n"))
+        c.apply(settings(A, more={"inbound": f"[{signed_dir}, {{dir: {bare}, kind: acks, every: 1s}}]"}))
+        c.run("inbound", "put", A, os.path.join(bare, "../by-hand.gz"))
+        causes = {"plain": "is not signed", "bare.pgp": "has no 'decrypt' setting", "bare.gz": "lacks 'unpack: true'",
+                  "by-hand.gz": "Decrypt or unpack it"}
+        wanted = {".": "failed", "signed.pgp": "done", "signed": "done", **dict.fromkeys(causes, "failed")}
         until("only the signed file counts", lambda: states(c, A) == wanted)
         same(c.run("inbound", "get", A, row(c, A, "signed")["id"]).stdout, "from the bank\n", "its content")
-        check("is not signed" in c.run("inbound", "show", A, row(c, A, "plain")["id"]).stdout, "the cause is named")
+        for name, cause in causes.items():
+            check(cause in c.run("inbound", "show", A, row(c, A, name)["id"]).stdout, f"the cause of {name} is named")
+
+        c.apply(settings(A, more={"inbound": f"[{signed_dir}, {{dir: {bare}, kind: acks, every: 1s, unpack: true}}]"}))
+        until("the shard has the setting, and a retry opens the archive", lambda: retry(c, "bare.gz") == "done")
+        same(c.run("inbound", "get", A, row(c, A, "bare")["id"]).stdout, "in an archive\n", "the archive's content")
 
 
 if __name__ == "__main__":

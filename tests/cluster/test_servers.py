@@ -1,6 +1,7 @@
 """Uploads to the servers that docs/endpoints.md lists, and to imitations of servers that Debian does not have."""
 
 import collections
+import concurrent.futures
 import json
 import os
 import secrets
@@ -16,6 +17,7 @@ from harness import Cluster, check, main, routing_number, same, transfers, until
 INETUTILS = os.path.join(os.environ.get("SHARDGATE_CACHE", "/var/cache/shardgate"), "inetutils-ftpd/usr/sbin/ftpd")
 HABITS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "habits_sftp.py")
 PASSWORD = secrets.token_hex(12)
+STRAYS_MAX = 3  # BANK_PROBE_STRAYS_MAX
 ONE_FOLDER = {"staging_dir": "/in", "temp_suffix": ".tmp"}
 WRITE_ONLY = {"rename": "none", "write_only": "true"}
 
@@ -114,14 +116,19 @@ class Inetutils(threading.Thread):
             child.wait()
 
 
+def for_each(work, items):
+    """The results of work(item). Most of its time goes to waiting, so several run at once."""
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        return list(pool.map(work, items))
+
+
 def probe(c, aba, case):
     is_usable = case.expected in ("full", "hold", "direct")
     done = c.cli("endpoints", "probe", f"bank-{aba}", "-o", "json")
     same(done.returncode == 0, is_usable, f"{case.name}: the probe passes: {done.stdout}{done.stderr}")
     for node in json.loads(done.stdout)["nodes"]:
-        print(f"  {case.name}: {node['class']}: {node['why'] or node['last_failure']}", flush=True)
         if is_usable:
-            same(node["class"], case.expected, f"{case.name}: the class")
+            same(node["class"], case.expected, f"{case.name}: the class in {node}")
         else:
             check(node["last_failure"].endswith(case.expected), f"{case.name}: the advice in {node}")
     return is_usable
@@ -131,13 +138,19 @@ def try_all(c, cases):
     """Probes each endpoint. Where the probe passes, one file must arrive whole, and once."""
     by_aba = {routing_number(i): case for i, case in enumerate(cases)}
     c.start()
+    c.run("upgrade", "finalize")
     c.apply(sshd.settings({aba: "{" + ", ".join(f"{k}: {v}" for k, v in case.keys.items()) + "}"
                            for aba, case in by_aba.items()}))
-    usable = {aba: case for aba, case in by_aba.items() if probe(c, aba, case)}
-    for aba in usable:
+
+    def send(aba):
+        if not probe(c, aba, by_aba[aba]):
+            return None
         c.accept(transfers(aba, 3))
         c.run("windows", "close", aba)
-    for aba, case in usable.items():
+        return aba
+
+    for aba in filter(None, for_each(send, by_aba)):
+        case = by_aba[aba]
         c.wait_files(aba, "uploaded", limit=60)
         if "temp_suffix" in case.keys:  # The bank ignores these.
             for name in os.listdir(case.bank.inbox):
@@ -147,22 +160,21 @@ def try_all(c, cases):
 
 
 def new_cluster():
-    return Cluster(count=1, settings={"secrets_dir": "secrets"})
+    return Cluster(count=2, settings={"secrets_dir": "secrets"})
 
 
 def test_rclone():
+    """Debian builds rclone without its FTP server."""
     with new_cluster() as c:
         site = Site(c)
-        banks = {name: site.bank(name) for name in ("sftp", "ftp", "ftp-one")}
-        common = [site.root, "--config", "", "--cache-dir", os.path.join(c.dir, "cache"), "--user", "bank", "--pass", PASSWORD]
-        sftp = Server(c, lambda port: ["rclone", "serve", "sftp", *common, "--addr", f"127.0.0.1:{port}", "--key",
-                                       site.host_key, "--authorized-keys", ""])
-        ftp = Server(c, lambda port: ["rclone", "serve", "ftp", *common, "--addr", f"127.0.0.1:{port}"])
+        banks = {name: site.bank(name) for name in ("two", "one")}
+        port = Server(c, lambda port: ["rclone", "serve", "sftp", site.root, "--config", "", "--cache-dir",
+                                       os.path.join(c.dir, "cache"), "--user", "bank", "--pass", PASSWORD, "--addr",
+                                       f"127.0.0.1:{port}", "--key", site.host_key, "--authorized-keys", ""]).port
         try_all(c, [
-            Case("sftp", banks["sftp"], site.keys("sftp", sftp.port, drop_dir="/sftp/in", staging_dir="/sftp/staging"), "hold"),
-            Case("ftp", banks["ftp"], site.keys("ftp", ftp.port, drop_dir="/ftp/in", staging_dir="/ftp/staging"), "hold"),
-            Case("ftp, one folder", banks["ftp-one"],
-                 site.keys("ftp", ftp.port, drop_dir="/ftp-one/in", staging_dir="/ftp-one/in", temp_suffix=".tmp"), "hold")])
+            Case("two folders", banks["two"], site.keys("sftp", port, drop_dir="/two/in", staging_dir="/two/staging"), "hold"),
+            Case("one folder", banks["one"],
+                 site.keys("sftp", port, drop_dir="/one/in", staging_dir="/one/in", temp_suffix=".tmp"), "hold")])
 
 
 def test_inetutils():
@@ -172,9 +184,10 @@ def test_inetutils():
     with new_cluster() as c:
         site = Site(c)
         port = Inetutils(site).port
-        rows = [("staged", {}, "hold"), ("direct", {"rename": "none"}, "direct"), ("write-only", WRITE_ONLY, "direct")]
+        rows = [("staged", {}, "hold"), ("direct", {"rename": "none"}, "direct"), ("write-only", WRITE_ONLY, "direct"),
+                ("folder", {**ONE_FOLDER, "staging_dir": "folder/in"}, "hold")]
         try_all(c, [Case(name, site.bank(name),
-                         site.keys("ftp", port, drop_dir=f"{name}/in", staging_dir=f"{name}/staging", **more), expected)
+                         site.keys("ftp", port, **{"drop_dir": f"{name}/in", "staging_dir": f"{name}/staging", **more}), expected)
                     for name, more, expected in rows])
 
 
@@ -197,7 +210,8 @@ def test_asyncssh_and_habits():
         ("object-noread", {"mode": '"0644"', "confirm": "hash"}, "The probe passes if you remove mode and set confirm: size"),
         ("blind", {}, "set rename: none and write_only: true"),
         ("status4", {"rename": "none"}, "set rename: none and write_only: true"),
-        ("nomkdir", {}, "with temp_suffix. Otherwise set rename: none"),
+        ("nomkdir", {}, "with a temp_suffix that the bank ignores, or set rename: none"),
+        ("take-folder", ONE_FOLDER, "To upload without staging, set rename: none"),
     ]
     with new_cluster() as c:
         site = Site(c)
@@ -205,6 +219,9 @@ def test_asyncssh_and_habits():
                                          site.root])
         try_all(c, [Case(user, site.bank(user), site.keys("sftp", server.port, user, **more), expected)
                     for user, more, expected in rows])
+        until("automatic probes are paused", lambda: "probes are paused" in json.dumps(c.ask("endpoints", "list")))
+        taken = os.listdir(os.path.join(site.root, "take-folder", "taken"))
+        check(len(taken) <= len(c.nodes) * (STRAYS_MAX + 1), f"test files that the bank took: {taken}")
         seen = [line.split() for line in server.text().splitlines() if not line.endswith(".tmp")]
         same(sorted(line[:2] for line in seen),
              sorted([user, "created"] for user, more, expected in rows if expected == "direct"),
@@ -213,23 +230,26 @@ def test_asyncssh_and_habits():
 
 def test_pkcs8_keys():
     kinds = {"rsa": ["RSA"], "ecdsa": ["EC", "-pkeyopt", "ec_paramgen_curve:P-256"], "ed25519": ["ED25519"],
+             "p521": ["EC", "-pkeyopt", "ec_paramgen_curve:P-521"],
              "locked": ["EC", "-pkeyopt", "ec_paramgen_curve:P-384", "-aes256", "-pass", "pass:sesame"]}
     public = ("import asyncssh, sys\nfor path in sys.argv[1:]:\n"
               "    print(asyncssh.read_private_key(path, 'sesame').export_public_key().decode())")
-    with Cluster(count=1, settings={"secrets_dir": "sshd"}) as c:
+    with Cluster(count=2, settings={"secrets_dir": "sshd"}) as c:
         server = sshd.Sshd(c)
         server.secret("phrase", "sesame")
         for name, options in kinds.items():
             server.secret(name, subprocess.run(["openssl", "genpkey", "-algorithm", *options], capture_output=True, text=True,
                                                check=True).stdout)
+        server.secret("traditional", subprocess.run(["openssl", "ecparam", "-genkey", "-noout", "-name", "prime256v1"],
+                                                    capture_output=True, text=True, check=True).stdout)
+        files = [*kinds, "traditional"]
         with open(os.path.join(server.dir, "authorized"), "w", encoding="ascii") as f:
-            subprocess.run(["/usr/bin/python3", "-W", "ignore", "-c", public, *kinds], cwd=server.dir, stdout=f, check=True)
-        names = {routing_number(i): name for i, name in enumerate(kinds)}
+            subprocess.run(["/usr/bin/python3", "-W", "ignore", "-c", public, *files], cwd=server.dir, stdout=f, check=True)
+        names = {routing_number(i): name for i, name in enumerate(files)}
         c.start()
         c.apply(sshd.settings({aba: server.endpoint(Bank(c, aba), key=name, passphrase="phrase" if name == "locked" else None)
                                for aba, name in names.items()}))
-        for aba, name in names.items():
-            probe(c, aba, Case(name, None, None, "full"))
+        for_each(lambda aba: probe(c, aba, Case(names[aba], None, None, "full")), names)
 
 
 if __name__ == "__main__":

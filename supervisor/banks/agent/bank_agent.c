@@ -4,6 +4,7 @@
 
 #include "proto/base/mem.h"
 #include "supervisor/banks/agent/turns.h"
+#include "supervisor/banks/common/strays.h"
 
 /* The way of one lane to the agent. */
 struct desk {
@@ -178,6 +179,9 @@ static void job_done(struct bank_errand *x)
     struct bank_endpoint *e = j->turn.endpoint;
     struct bank_request *r = j->turn.request;
     turns_end(&a->turns, &j->turn);
+    if (r->op == BANK_PROBE) {
+        strays_return(&e->strays, r);
+    }
     if (x->held != NULL) {
         r->ticket = issue_ticket(a, e->server, x->held);
     }
@@ -207,6 +211,9 @@ static void start(struct bank_agent *a, struct job *j)
         turns_end(&a->turns, &j->turn);
         job_back(j);
         return;
+    }
+    if (r->op == BANK_PROBE) {
+        r->strays = strays_lend(&j->turn.endpoint->strays, r->endpoint);
     }
     atomic_store(&r->is_waiting, false);
     j->started_us = loop_stamp(a->loop).clock_us;

@@ -10,6 +10,7 @@
 #include "shardgate/node.h"
 #include "supervisor/banks/agent/kind.h"
 #include "supervisor/banks/common/pace.h"
+#include "supervisor/banks/common/strays.h"
 
 #define PROBE_BYTES 4096
 #define READBACK_BYTES (1u << 20)
@@ -207,26 +208,42 @@ static bool kept(struct bank_request *r, int answer, enum bank_answer wanted, co
     return false;
 }
 
-static void do_probe(const struct visit *v)
+static enum bank_answer remove_test_file(void *impl, const char *name)
+{
+    const struct visit *v = impl;
+    const struct shardgate_file file = {v->staging, name};
+    char ignored[BANK_TEXT_SIZE];
+    int answer = v->e->remove(v->e->impl, &file, ignored);
+    return answer == SHARDGATE_BANK_DONE     ? BANK_OK
+           : answer == SHARDGATE_BANK_ABSENT ? BANK_ABSENT
+                                             : BANK_DOUBT;
+}
+
+static void do_probe(struct visit *v)
 {
     static const uint8_t block[PROBE_BYTES];
     struct bank_request *r = v->request;
     const struct shardgate_endpoint *e = v->e;
     char second[BANK_NAME_SIZE];
-    (void)snprintf(second, sizeof second, "%.*s.2", BANK_NAME_SIZE - 3, r->name);
+    const struct strays_remover remover = {remove_test_file, v};
+    strays_renamed(r->name, second);
     const struct shardgate_file from = {v->staging, r->name};
     const struct shardgate_file to = {v->staging, second};
     const struct shardgate_file delivered = {v->drop, r->name};
     uint64_t size = 0;
-    /* Left by a probe that died. */
-    (void)e->remove(e->impl, &from, r->text);
-    (void)e->remove(e->impl, &to, r->text);
-    bool is_good = kept(r, e->look(e->impl, &delivered, &size, r->text), BANK_ABSENT,
-                        "cannot use this endpoint: it reports a file in drop_dir that was never created. Fix "
-                        "the custom endpoint's look callback") &&
-                   kept(r, e->create(e->impl, &from, block, sizeof block, r->text), BANK_OK,
-                        "cannot use this endpoint: a test file cannot be created in staging_dir after its "
-                        "name was removed. Check the custom endpoint's create and remove callbacks") &&
+    strays_sweep(r, remover);
+    if (!strays_allow_writing(r)) {
+        return;
+    }
+    strays_discard(r, remover, r->name, false); /* Left by a probe that died. */
+    bool is_created =
+        kept(r, e->look(e->impl, &delivered, &size, r->text), BANK_ABSENT,
+             "cannot use this endpoint: it reports a file in drop_dir that was never created. Fix "
+             "the custom endpoint's look callback") &&
+        kept(r, e->create(e->impl, &from, block, sizeof block, r->text), BANK_OK,
+             "cannot use this endpoint: a test file cannot be created in staging_dir after its "
+             "name was removed. Check the custom endpoint's create and remove callbacks");
+    bool is_good = is_created &&
                    kept(r, e->create(e->impl, &from, block, sizeof block, r->text), BANK_EXISTS,
                         "cannot use this endpoint: the same name can be created twice in staging_dir. The "
                         "custom endpoint's create callback must refuse a name that exists") &&
@@ -239,17 +256,16 @@ static void do_probe(const struct visit *v)
                    kept(r, e->look(e->impl, &to, &size, r->text), BANK_OK,
                         "cannot use this endpoint: the file is missing after a rename. Fix the custom "
                         "endpoint's rename callback");
-    char text[BANK_TEXT_SIZE]; /* Of the removals nobody wants to know. */
-    (void)e->remove(e->impl, &from, text);
-    (void)e->remove(e->impl, &to, text);
+    strays_discard(r, remover, r->name, is_created);
     if (is_good) {
         bank_found(r, BANK_CLASS_FULL, "");
     }
+    strays_note_result(r);
 }
 
 /* --- One request ----------------------------------------------------------------------------------- */
 
-static void act(const struct visit *v)
+static void act(struct visit *v)
 {
     struct bank_request *r = v->request;
     const struct shardgate_file file = file_of(v);

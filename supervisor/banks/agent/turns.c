@@ -3,6 +3,7 @@
 #include "proto/base/check.h"
 #include "proto/base/fault.h"
 #include "proto/base/mem.h"
+#include "supervisor/banks/common/strays.h"
 
 /* --- Endpoints and servers ----------------------------------------------------------- */
 
@@ -61,6 +62,7 @@ void turns_release(struct turns *t)
             struct bank_endpoint *e = t->endpoints[i];
             t->endpoints[i] = e->next;
             bytes_release(&e->key);
+            strays_release(&e->strays);
             mem_free(e);
         }
         while (t->servers[i] != NULL) {

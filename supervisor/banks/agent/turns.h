@@ -44,6 +44,7 @@ struct bank_endpoint {
     uint32_t failures;     /* In a row. */
     uint64_t pause_end_ms; /* Monotonic: on trial, nothing is tried before. */
     struct known known;    /* The agent's. */
+    struct bytes strays;   /* The records of strays.h. */
 };
 
 /* One request; part of its owner's. */

@@ -12,6 +12,7 @@
 #include <rnp/rnp_err.h>
 
 #include "proto/base/units.h"
+#include "shard/ach/inbound/wrapping.h"
 #include "supervisor/banks/common/pgp_packets.h"
 #include "supervisor/banks/common/secret.h"
 
@@ -448,20 +449,14 @@ static rnp_result_t read_hidden(struct ring *g, struct bytes *message, struct re
     return err;
 }
 
-/* Set out to the packets of a message, without armor or padding. A cleartext signed message keeps its armor. */
-static void unwrap(struct span data, struct bytes *out)
+/* Set out to the packets of a message, without armor. A cleartext signed message keeps its armor. */
+static void unwrap(struct span text, struct bytes *out)
 {
-    static const char armor[] = "-----BEGIN PGP MESSAGE";
-    const struct span text = bank_armored(data);
     rnp_input_t input = NULL;
     rnp_output_t output = NULL;
     uint8_t *packets = NULL;
     size_t size = 0;
-    if (text.n == 0) {
-        bytes_set(out, pgp_without_padding(data));
-        return;
-    }
-    bool is_decoded = memcmp(text.p, armor, sizeof armor - 1) == 0 &&
+    bool is_decoded = wrapping_of(text) == WRAPPING_PGP_ARMOR &&
                       rnp_input_from_memory(&input, text.p, text.n, false) == RNP_SUCCESS &&
                       rnp_output_to_memory(&output, text.n) == RNP_SUCCESS &&
                       rnp_dearmor(input, output) == RNP_SUCCESS &&

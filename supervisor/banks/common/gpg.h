@@ -23,7 +23,7 @@ struct gpg_opened {
     bool is_signed;       /* By a key of signed_by. If it is true already, signatures are not checked. */
     char why[BANK_TEXT_SIZE];
 };
-/* Decrypt a message with the keys of r->inbound, and verify its signature if signed_by is set. A key with a passphrase
+/* Decrypt exactly one message with the keys of r->inbound, and verify its signature if signed_by is set. A key with a passphrase
  * opens with that of the endpoint's gpg settings. Return false, with the cause and remedy in why, if the message cannot be
  * read or has only signatures that do not count. A message without any signature opens, and is_signed stays as it was. */
 bool gpg_open(const struct bank_request *r, const struct bank_node *node, struct span data,

@@ -1,6 +1,23 @@
+#define _GNU_SOURCE /* memmem() */
 #include "supervisor/banks/common/pgp_packets.h"
 
-#define TAG_SESSION_KEY 1
+#include <string.h>
+
+#include <zlib.h>
+
+#include "proto/base/limits.h"
+
+enum {
+    TAG_SESSION_KEY = 1,
+    TAG_SIGNATURE,
+    TAG_PASSWORD_KEY,
+    TAG_ONE_PASS,
+    TAG_MARKER = 10,
+    TAG_PADDING = 21
+};
+enum { COMPRESSED_ZIP = 1, COMPRESSED_ZLIB, COMPRESSED_BZIP2 };
+
+#define OPEN_COMPRESSED 0xa3 /* The header of a compressed packet that states no length. */
 #define SESSION_KEY_VERSION 3
 
 struct packet {
@@ -68,19 +85,84 @@ static bool read_packet(struct span message, size_t at, struct packet *out)
     return true;
 }
 
-struct span pgp_without_padding(struct span message)
+/* Return the size of the deflate stream that data begins with, or the size of data if it is damaged or too large. */
+static size_t deflated_size(struct span data, int window_bits)
 {
-    struct packet packet;
-    size_t end = 0;
-    while (read_packet(message, end, &packet)) {
-        end = packet.end;
+    uint8_t ignored[4096];
+    z_stream z = {.next_in = (Bytef *)(uintptr_t)data.p, .avail_in = (uInt)data.n};
+    int status = inflateInit2(&z, window_bits);
+    while (status == Z_OK && z.total_out <= 2ul * INBOUND_SIZE_MAX_BYTES) {
+        z.next_out = ignored;
+        z.avail_out = sizeof ignored;
+        status = inflate(&z, Z_NO_FLUSH);
     }
-    for (size_t i = end; i < message.n; i++) {
-        if (message.p[i] > ' ') {
-            return message;
+    (void)inflateEnd(&z);
+    return status == Z_STREAM_END ? data.n - z.avail_in : data.n;
+}
+
+/* A bzip2 stream is not decoded. It is taken to end where another such packet begins. */
+static size_t bzip2_size(struct span data)
+{
+    static const char block[] = "1AY&SY"; /* Follows "BZh" and a digit. */
+    for (size_t at = 0; at + 6 + sizeof block <= data.n; at++) {
+        if (data.p[at] == OPEN_COMPRESSED && memcmp(data.p + at + 1, "\3BZh", 4) == 0 &&
+            memcmp(data.p + at + 6, block, sizeof block - 1) == 0) {
+            return at;
         }
     }
-    return span_of(message.p, end);
+    return data.n;
+}
+
+/* GnuPG writes a message that is only signed as one compressed packet without a length. */
+static size_t open_compressed_size(struct span packet)
+{
+    const struct span stream = span_of(packet.p + 2, packet.n - 2);
+    switch (packet.p[1]) {
+    case COMPRESSED_ZIP:
+        return 2 + deflated_size(stream, -MAX_WBITS);
+    case COMPRESSED_ZLIB:
+        return 2 + deflated_size(stream, MAX_WBITS);
+    case COMPRESSED_BZIP2:
+        return 2 + bzip2_size(stream);
+    default:
+        return packet.n;
+    }
+}
+
+/* A message has one data packet, followed by a signature for each one-pass packet before it (section 10.3). */
+size_t pgp_message_size(struct span data)
+{
+    struct packet packet;
+    size_t at = 0;
+    size_t signatures_count = 0;
+    bool has_data = false;
+    while (!has_data || signatures_count > 0) {
+        if (!read_packet(data, at, &packet)) {
+            return data.n;
+        }
+        if (data.p[at] == OPEN_COMPRESSED && data.n - at > 2) {
+            packet.end = at + open_compressed_size(span_of(data.p + at, data.n - at));
+        }
+        signatures_count += packet.tag == TAG_ONE_PASS ? 1 : 0;
+        signatures_count -= has_data && packet.tag == TAG_SIGNATURE ? 1 : 0;
+        has_data =
+            has_data || (packet.tag > TAG_ONE_PASS && packet.tag != TAG_MARKER && packet.tag != TAG_PADDING);
+        at = packet.end;
+    }
+    return read_packet(data, at, &packet) && packet.tag == TAG_PADDING ? packet.end : at;
+}
+
+/* In signed text, a line that begins with a dash is escaped (section 7.2), so it cannot be the end. */
+size_t pgp_armor_size(struct span text)
+{
+    static const char last[] = "\n-----END PGP ";
+    static const char dashes[] = "-----";
+    const uint8_t *end = memmem(text.p, text.n, last, sizeof last - 1);
+    if (end != NULL) {
+        end += sizeof last - 1;
+        end = memmem(end, text.n - (size_t)(end - text.p), dashes, sizeof dashes - 1);
+    }
+    return end != NULL ? (size_t)(end - text.p) + sizeof dashes - 1 : text.n;
 }
 
 bool pgp_name_recipient(struct bytes *message, uint64_t key_id)

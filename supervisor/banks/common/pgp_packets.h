@@ -1,5 +1,5 @@
-/* The outer packets of a binary OpenPGP message (RFC 9580, section 4.2), for two forms that GnuPG reads and librnp does
- * not. Nothing here interprets or trusts their content. */
+/* The outer form of OpenPGP messages (RFC 9580). librnp reads only the first message of a file, and knows no hidden
+ * recipients. Nothing here interprets or trusts their content. */
 #ifndef SUPERVISOR_BANKS_COMMON_PGP_PACKETS_H
 #define SUPERVISOR_BANKS_COMMON_PGP_PACKETS_H
 
@@ -8,8 +8,12 @@
 
 #include "proto/base/bytes.h"
 
-/* Return the message without the zeros, blanks, line endings and Ctrl-Z that follow its last packet. */
-struct span pgp_without_padding(struct span message);
+/* Return the size of the binary message that data begins with. If it has no end, return the size of data. */
+size_t pgp_message_size(struct span data);
+
+/* Return the size of the armored or cleartext signed message that text begins with. If it has no end, return the size
+ * of text. */
+size_t pgp_armor_size(struct span text);
 
 /* Write key_id into each session key packet that hides its recipient. Return false if there is none. */
 bool pgp_name_recipient(struct bytes *message, uint64_t key_id);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "supervisor/banks/common/strays.h"
 #include "supervisor/banks/common/tcp_connect.h"
 
 /* --- The test upload -------------------------------------------------------------------- */
@@ -40,7 +41,7 @@ static const char *contradiction(enum bank_op op, enum bank_answer answer)
     }
     return op == BANK_STAT && answer == BANK_OK
                ? "the server reports a file that was renamed or never created, or reports a wrong size"
-               : "the probe's test file disappeared from staging_dir";
+               : "the probe's test file disappeared from staging_dir, so the bank may have taken it";
 }
 
 static bool expect(struct probe *p, struct test_file *f, enum bank_op op, enum bank_place place,
@@ -62,33 +63,50 @@ static bool expect(struct probe *p, struct test_file *f, enum bank_op op, enum b
         memcpy(r->text, step.text, sizeof r->text);
     } else {
         p->refusal = PROBE_DENIED;
+        p->is_file_taken = step.answer == BANK_ABSENT;
         r->found = step.answer == BANK_EXISTS ? r->found : BANK_CLASS_NONE;
         (void)snprintf(r->text, sizeof r->text, "%s. Tell the bank", contradiction(op, step.answer));
     }
     return false;
 }
 
-/* A file that cannot be removed does not stop an upload, so it does not fail the probe either. */
-static void discard(struct probe *p, const struct test_file *f, const char *name)
+static enum bank_answer remove_test_file(void *impl, const char *name)
 {
+    struct probe *p = impl;
+    const struct test_file f = {.promise = BANK_CLASS_HOLD};
     struct bank_request step;
-    step_init(&step, p, f, BANK_REMOVE, BANK_STAGING, name);
+    step_init(&step, p, &f, BANK_REMOVE, BANK_STAGING, name);
     (void)p->execute(p, &step);
+    return step.answer;
+}
+
+/* A file that cannot be removed does not stop an upload, so it does not fail the probe either. */
+void probe_discard(struct probe *p, const char *name, bool was_created)
+{
+    strays_discard(p->request, (struct strays_remover){remove_test_file, p}, name, was_created);
+}
+
+/* A probe that has begun to write may finish its search for settings. */
+bool probe_may_write(struct probe *p)
+{
+    if (!p->has_written) {
+        strays_sweep(p->request, (struct strays_remover){remove_test_file, p});
+        p->has_written = strays_allow_writing(p->request);
+    }
+    return p->has_written;
 }
 
 static bool upload_once(struct probe *p, struct test_file *f)
 {
-    (void)snprintf(f->renamed, sizeof f->renamed, "%.*s.2", BANK_NAME_SIZE - 3, f->name);
-    bool has_passed = expect(p, f, BANK_CREATE, BANK_STAGING, f->name, BANK_OK) &&
-                      expect(p, f, BANK_STAT, BANK_STAGING, f->name, BANK_OK) &&
-                      expect(p, f, BANK_RENAME, BANK_STAGING, f->name, BANK_OK) &&
-                      expect(p, f, BANK_SYNC, BANK_STAGING, f->name, BANK_OK) &&
-                      expect(p, f, BANK_STAT, BANK_STAGING, f->name, BANK_ABSENT) &&
-                      expect(p, f, BANK_STAT, BANK_STAGING, f->renamed, BANK_OK);
-    if (!has_passed) {
-        discard(p, f, f->name);
-    }
-    discard(p, f, f->renamed);
+    strays_renamed(f->name, f->renamed);
+    bool has_passed = expect(p, f, BANK_CREATE, BANK_STAGING, f->name, BANK_OK);
+    const bool was_created = p->is_stored;
+    has_passed = has_passed && expect(p, f, BANK_STAT, BANK_STAGING, f->name, BANK_OK) &&
+                 expect(p, f, BANK_RENAME, BANK_STAGING, f->name, BANK_OK) &&
+                 expect(p, f, BANK_SYNC, BANK_STAGING, f->name, BANK_OK) &&
+                 expect(p, f, BANK_STAT, BANK_STAGING, f->name, BANK_ABSENT) &&
+                 expect(p, f, BANK_STAT, BANK_STAGING, f->renamed, BANK_OK);
+    probe_discard(p, f->name, was_created);
     return has_passed;
 }
 
@@ -96,13 +114,13 @@ bool probe_upload(struct probe *p, enum bank_class promise)
 {
     struct test_file f = {.promise = promise};
     memcpy(f.name, p->request->name, sizeof f.name);
-    if (upload_once(p, &f)) {
-        return true;
+    if (p->request->strays == NULL || p->request->strays->count == 0) {
+        bool has_passed = upload_once(p, &f);
+        if (has_passed || f.answer != BANK_EXISTS) {
+            return has_passed;
+        }
     }
-    if (f.answer != BANK_EXISTS) {
-        return false;
-    }
-    /* An earlier probe left its file. Use a new name, in case this user may not remove files. */
+    /* An earlier probe left its file. Use a new name, because that file may stay, or another probe may be removing it. */
     (void)snprintf(f.name, sizeof f.name, "%" PRIu64 "-%.*s", tcp_now_ms(), BANK_NAME_SIZE - 32,
                    p->request->name);
     p->refusal = PROBE_NOT_REFUSED;
@@ -148,8 +166,12 @@ static void changes_possible(const struct endpoint_settings *e, bool out[static 
 static bool passes(struct probe *p, const struct endpoint_settings *e)
 {
     struct bank_request *real = p->request;
-    struct bank_request trial = {
-        .op = BANK_PROBE, .endpoint = e, .place = BANK_STAGING, .answer = BANK_DOUBT};
+    struct bank_request trial = {.op = BANK_PROBE,
+                                 .endpoint = e,
+                                 .place = BANK_STAGING,
+                                 .answer = BANK_DOUBT,
+                                 .is_manual = real->is_manual,
+                                 .strays = real->strays};
     memcpy(trial.name, real->name, sizeof trial.name);
     p->request = &trial;
     p->attempt(p);
@@ -167,15 +189,17 @@ static bool passes_with(struct probe *p, const bool changes[static CHANGES])
     return passes(p, &e);
 }
 
-/* End the request's text with the remedy. If both do not fit, keep only the cause's first sentence. */
+/* End the request's text with the remedy. If both do not fit, drop the last clauses of the cause. */
 static void advise(struct bank_request *r, const char *remedy)
 {
-    size_t room = sizeof r->text - strlen(remedy) - sizeof ". ";
+    const size_t room = sizeof r->text - strlen(remedy) - sizeof ". ";
     size_t n = strlen(r->text);
     if (n > room) {
-        const char *end = strstr(r->text, "\". ");
-        n = end != NULL ? (size_t)(end - r->text) + 1 : n;
-        n = n < room ? n : room;
+        n = room;
+        while (n > 0 && memcmp(r->text + n, ". ", 2) != 0 && memcmp(r->text + n, ", ", 2) != 0) {
+            n--;
+        }
+        n = n > 0 ? n : room;
     }
     (void)snprintf(r->text + n, sizeof r->text - n, ". %s", remedy);
 }
@@ -211,6 +235,7 @@ static void advise_direct(struct probe *p, bool is_staging_missing)
 {
     struct endpoint_settings e = *p->request->endpoint;
     char remedy[BANK_TEXT_SIZE / 2];
+    bool is_read_back = e.confirm == CONFIRM_HASH || e.confirm == CONFIRM_READBACK;
     e.rename = RENAME_NONE;
     e.write_only = false;
     if (!passes(p, &e)) {
@@ -220,13 +245,41 @@ static void advise_direct(struct probe *p, bool is_staging_missing)
         }
     }
     bool may_share = is_staging_missing && !e.write_only;
-    (void)snprintf(
-        remedy, sizeof remedy, "%s rename: none%s",
-        may_share
-            ? "If the bank ignores a suffix, use drop_dir as staging_dir with temp_suffix. Otherwise set"
-            : "To upload without staging, set",
-        e.write_only ? " and write_only: true" : "");
+    (void)snprintf(remedy, sizeof remedy, "%s set %srename: none%s",
+                   may_share ? "Or stage in drop_dir with a temp_suffix that the bank ignores, or"
+                             : "To upload without staging,",
+                   is_read_back ? "confirm: size and " : "", e.write_only ? " and write_only: true" : "");
     advise(p->request, remedy);
+}
+
+static void advise_settings(struct probe *p)
+{
+    struct bank_request *r = p->request;
+    if (r->found == BANK_CLASS_NONE && p->refusal == PROBE_NOT_REFUSED &&
+        r->endpoint->rename == RENAME_POSIX) {
+        (void)advise_staged(p);
+        return;
+    }
+    if (p->refusal == PROBE_NOT_REFUSED) {
+        return;
+    }
+    /* A direct upload would hit a full disk too, and its probe could not show that. */
+    bool may_be_full = p->failed_op == BANK_CREATE && p->refusal == PROBE_ERROR;
+    bool is_staging_missing = p->is_staging_missing;
+    bool may_stage = r->endpoint->rename != RENAME_NONE && !p->is_file_taken;
+    if (!(may_stage && advise_staged(p)) && !may_be_full) {
+        advise_direct(p, is_staging_missing);
+    }
+}
+
+/* Reading a delivered file could take it out of a read-once mailbox. */
+static void warn_of_no_read_back(struct bank_request *r)
+{
+    size_t n = strlen(r->text);
+    if (r->endpoint->confirm == CONFIRM_HASH || r->endpoint->confirm == CONFIRM_READBACK) {
+        (void)snprintf(r->text + n, sizeof r->text - n,
+                       "; files are not read back, despite the setting confirm");
+    }
 }
 
 void probe_run(struct probe *p)
@@ -234,17 +287,16 @@ void probe_run(struct probe *p)
     struct bank_request *r = p->request;
     p->failed_op = BANK_PROBE;
     p->attempt(p);
-    if (r->answer != BANK_OK && r->found == BANK_CLASS_NONE && p->refusal == PROBE_NOT_REFUSED &&
-        r->endpoint->rename == RENAME_POSIX) {
-        (void)advise_staged(p);
-    }
-    if (r->answer == BANK_OK || p->refusal == PROBE_NOT_REFUSED) {
+    const bool is_paused = !p->has_written && r->endpoint->rename != RENAME_NONE && strays_are_at_limit(r);
+    if (is_paused) {
         return;
     }
-    /* A direct upload would hit a full disk too, and its probe could not show that. */
-    bool may_be_full = p->failed_op == BANK_CREATE && p->refusal == PROBE_ERROR;
-    bool is_staging_missing = p->is_staging_missing;
-    if ((r->endpoint->rename == RENAME_NONE || !advise_staged(p)) && !may_be_full) {
-        advise_direct(p, is_staging_missing);
+    if (r->answer != BANK_OK) {
+        advise_settings(p);
+    } else if (r->found == BANK_CLASS_DIRECT) {
+        warn_of_no_read_back(r);
+    }
+    if (p->has_written) {
+        strays_note_result(r);
     }
 }

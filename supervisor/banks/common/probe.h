@@ -26,6 +26,9 @@ struct probe {
     enum probe_refusal refusal;
     enum bank_op failed_op;  /* BANK_PROBE: the failure was outside the test upload. */
     bool is_staging_missing; /* The server has no staging_dir, and refuses to create it. */
+    bool is_stored;          /* Set by execute() for a CREATE: it made a file, and did not remove it again. */
+    bool has_written;        /* An attempt came as far as its test upload. */
+    bool is_file_taken;      /* A test file vanished, so no other settings are tried with more of them. */
 };
 
 /* Answer p->request. If the server refuses something, end the text with settings that avoid it. */
@@ -34,6 +37,12 @@ void probe_run(struct probe *p);
 /* Check that the server reports a missing file in drop_dir as missing, which every upload asks first.
  * Return false if it does not. The request is then answered. */
 bool probe_check_drop(struct probe *p);
+
+/* Return true if the attempt may write test files (strays.h). Otherwise the request is answered. */
+bool probe_may_write(struct probe *p);
+
+/* Remove a test file from staging_dir, as strays_discard() does. */
+void probe_discard(struct probe *p, const char *name, bool was_created);
 
 /* Create, rename and remove a test file with the guarantees of this class. Return false if a step
  * fails. The request is then answered with BANK_FAILED. */

@@ -6,7 +6,10 @@
 #include <zip.h>
 #include <zlib.h>
 
+#include "proto/base/charset.h"
+#include "shard/ach/inbound/wrapping.h"
 #include "supervisor/banks/common/gpg.h"
+#include "supervisor/banks/common/pgp_packets.h"
 
 #define DEPTH 4 /* A file in an archive in an encrypted file: no bank goes further. */
 /* With the archives in it: an empty one takes as long as others. */
@@ -128,6 +131,34 @@ static bool take_entry(struct unpacking *u, zip_t *zip, zip_uint64_t index, unsi
     return good;
 }
 
+static size_t little_endian(const uint8_t *p, size_t size)
+{
+    size_t value = 0;
+    while (size > 0) {
+        value = value << 8 | p[--size];
+    }
+    return value;
+}
+
+/* Of several archives in a row, the library would read only one. So return where the first one ends: at the end record
+ * that directly follows the directory it describes (APPNOTE 4.3.16). Without such a record, return the size of data. */
+static size_t zip_size(struct span data)
+{
+    enum { END_SIZE = 22, ZIP64_END_SIZE = 56 + 20 };
+    for (size_t at = 0; at + END_SIZE <= data.n; at++) {
+        const uint8_t *p = data.p + at;
+        if (p[0] != 'P' || memcmp(p, "PK\5\6", 4) != 0) {
+            continue;
+        }
+        size_t directory_end = little_endian(p + 12, 4) + little_endian(p + 16, 4);
+        size_t end = at + END_SIZE + little_endian(p + 20, 2);
+        if ((directory_end == at || directory_end + ZIP64_END_SIZE == at) && end <= data.n) {
+            return end;
+        }
+    }
+    return data.n;
+}
+
 static bool take_zip(struct unpacking *u, struct span data, unsigned steps)
 {
     zip_error_t error;
@@ -155,14 +186,55 @@ static bool take_encrypted(struct unpacking *u, const char *name, struct span da
     struct gpg_opened opened = {.is_signed = u->is_signed};
     const bool was_signed = u->is_signed;
     if (r->inbound == NULL || r->inbound->decrypt.n == 0) {
-        return fail(
-            u, "the file is encrypted, but its inbound directory has no 'decrypt' setting with your keys");
+        return fail(u, "the file is an OpenPGP message, but its inbound directory has no 'decrypt' setting "
+                       "with your keys. Add it, and run 'shardgate inbound retry ABA N'");
     }
     bool good = gpg_open(r, u->node, data, &opened) || fail(u, opened.why);
     u->is_signed = opened.is_signed;
     good = good && take(u, name, span_bytes(&opened.content), steps);
     u->is_signed = was_signed;
     bytes_release(&opened.content);
+    return good;
+}
+
+/* Take the message or archive that data begins with, and then whatever follows it, except a transmission trailer. */
+static bool take_wrapped(struct unpacking *u, const char *name, struct span data, enum wrapping wrapping,
+                         unsigned steps)
+{
+    const struct inbound_settings *d = u->request->inbound;
+    bool is_archive = wrapping == WRAPPING_GZIP || wrapping == WRAPPING_ZIP;
+    if (is_archive && steps == 0 && d != NULL && !d->unpacks && d->signed_by_count == 0) {
+        return fail(
+            u, "the file is a zip or gzip archive, but its inbound directory lacks 'unpack: true'. Add it, "
+               "and run 'shardgate inbound retry ABA N'");
+    }
+    data = wrapping_skip_header(data);
+    if (wrapping == WRAPPING_GZIP) {
+        return take_gzip(u, name, data, steps + 1);
+    }
+    size_t size = is_archive                 ? zip_size(data)
+                  : wrapping == WRAPPING_PGP ? pgp_message_size(data)
+                                             : pgp_armor_size(data);
+    const struct span first = span_of(data.p, size);
+    const struct span rest = span_of(data.p + size, data.n - size);
+    return (is_archive ? take_zip(u, first, steps + 1) : take_encrypted(u, name, first, steps + 1)) &&
+           (wrapping_skip_header(rest).n == 0 || take(u, name, rest, steps));
+}
+
+/* Armor is text, which an editor or a transfer may have converted. */
+static bool take_converted(struct unpacking *u, const char *name, struct span data, enum wrapping wrapping,
+                           unsigned steps)
+{
+    struct bytes buffer = BYTES_NONE;
+    const struct span text = charset_plain(data, &buffer);
+    for (size_t i = 0; i + 1 < buffer.n; i++) {
+        if (buffer.p[i] == 0xc2 && buffer.p[i + 1] == 0x85) { /* NEL, the line ending of EBCDIC. */
+            buffer.p[i] = '\r';
+            buffer.p[i + 1] = '\n';
+        }
+    }
+    bool good = take_wrapped(u, name, text, wrapping, steps);
+    bytes_release(&buffer);
     return good;
 }
 
@@ -175,14 +247,13 @@ static bool take(struct unpacking *u, const char *name, struct span data, unsign
     if (data.n > INBOUND_SIZE_MAX_BYTES - u->total_bytes) { /* Its files may be the same bytes of it. */
         return fail(u, TOO_LARGE);
     }
-    if (data.n >= 4 && data.p[0] == 0x1f && data.p[1] == 0x8b) {
-        return take_gzip(u, name, data, steps + 1);
+    const enum wrapping wrapping = wrapping_of(data);
+    const bool is_text = wrapping == WRAPPING_PGP_ARMOR || wrapping == WRAPPING_PGP_CLEARTEXT;
+    if (is_text && charset_detect(data) != CHARSET_ASCII) {
+        return take_converted(u, name, data, wrapping, steps);
     }
-    if (data.n >= 4 && memcmp(data.p, "PK\3\4", 4) == 0) {
-        return take_zip(u, data, steps + 1);
-    }
-    if (bank_is_message(data)) {
-        return take_encrypted(u, name, data, steps + 1);
+    if (wrapping != WRAPPING_NONE) {
+        return take_wrapped(u, name, data, wrapping, steps);
     }
     if (u->request->inbound != NULL && u->request->inbound->signed_by_count > 0 && !u->is_signed) {
         return fail(u,

@@ -13,6 +13,7 @@
 #include "proto/base/fault.h"
 #include "supervisor/banks/agent/kind.h"
 #include "supervisor/banks/common/pace.h"
+#include "supervisor/banks/common/strays.h"
 #include "supervisor/banks/directory/directory_answer.h"
 #include "supervisor/banks/directory/directory_file.h"
 #include "supervisor/banks/directory/directory_list.h"
@@ -338,10 +339,11 @@ static void do_remove(struct visit *v)
 
 /* --- The probe --------------------------------------------------------------------------- */
 
-static bool probe_create_twice(struct visit *v, const char *name)
+static bool probe_create_twice(struct visit *v, const char *name, bool *is_created)
 {
     int flags = O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC;
     int fd = openat(v->staging, name, flags, 0600);
+    *is_created = fd >= 0;
     if (fd < 0) {
         directory_answer_errno(v->request, BANK_FAILED, errno, "cannot create a file in", v->staging_path);
         return false;
@@ -421,23 +423,33 @@ static void probe_mount(struct visit *v)
     }
 }
 
+static enum bank_answer remove_test_file(void *impl, const char *name)
+{
+    const struct visit *v = impl;
+    return unlinkat(v->staging, name, 0) == 0 ? BANK_OK : errno == ENOENT ? BANK_ABSENT : BANK_DOUBT;
+}
+
 static void do_probe(struct visit *v)
 {
     struct bank_request *r = v->request;
+    const struct strays_remover remover = {remove_test_file, v};
     char to[BANK_NAME_SIZE];
+    bool is_created = false;
     r->place = BANK_STAGING;
-    (void)snprintf(to, sizeof to, "%.*s.2", BANK_NAME_SIZE - 3, r->name);
-    /* Left by a probe that died. */
-    (void)unlinkat(v->staging, r->name, 0);
-    (void)unlinkat(v->staging, to, 0);
-    if (probe_create_twice(v, r->name) && probe_rename(v, r->name, to) && probe_drop(v)) {
+    strays_sweep(r, remover);
+    if (!strays_allow_writing(r)) {
+        return;
+    }
+    strays_renamed(r->name, to);
+    strays_discard(r, remover, r->name, false); /* Left by a probe that died. */
+    if (probe_create_twice(v, r->name, &is_created) && probe_rename(v, r->name, to) && probe_drop(v)) {
         probe_mount(v);
         struct statvfs fs;
         bool is_told = fstatvfs(v->staging, &fs) == 0;
         r->free_bytes = is_told ? (uint64_t)fs.f_bavail * fs.f_frsize : 0;
     }
-    (void)unlinkat(v->staging, r->name, 0);
-    (void)unlinkat(v->staging, to, 0);
+    strays_discard(r, remover, r->name, is_created);
+    strays_note_result(r);
 }
 
 /* --- One request ----------------------------------------------------------------------------- */

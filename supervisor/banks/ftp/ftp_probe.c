@@ -31,6 +31,7 @@ static bool begin(struct ftp_visit *w, struct bank_request *r)
     w->request = r;
     w->refusal = (struct ftp_reply){.code = 0};
     w->is_rename_refused = false;
+    w->is_stored = false;
     if (!ftp_visit_again(w)) {
         ftp_visit_answer(r, BANK_FAILED,
                          "the connection closed during the probe. The node retries automatically");
@@ -47,6 +48,7 @@ static enum probe_refusal execute(struct probe *p, struct bank_request *step)
     if (x->visit->is_rename_refused) {
         x->rename_refusal = x->visit->refusal;
     }
+    p->is_stored = x->visit->is_stored;
     x->visit->request = p->request;
     return refusal_of(x->visit);
 }
@@ -94,7 +96,7 @@ static void probe_staged(struct probe *p, struct ftp_visit *w)
         p->refusal = refusal_of(w);
         return;
     }
-    if (!probe_check_drop(p)) {
+    if (!probe_check_drop(p) || !probe_may_write(p)) {
         return;
     }
     if (probe_upload(p, BANK_CLASS_HOLD)) {

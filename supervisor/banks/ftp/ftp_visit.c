@@ -268,7 +268,8 @@ static void take_away(struct ftp_visit *w, enum bank_place place, const char *na
 {
     const struct bank_request *r = w->request;
     if (ftp_visit_again(w) && (r->op != BANK_WRITE || is_partial(w, place, name)) && pace_may_remove(r)) {
-        (void)ftp_visit_ask(w, "DELE", place, name);
+        struct ftp_reply reply = ftp_visit_ask(w, "DELE", place, name);
+        w->is_stored = w->is_stored && !ftp_is_done(&reply);
     }
 }
 
@@ -280,6 +281,7 @@ bool ftp_visit_store(struct ftp_visit *w, enum bank_place place, const char *nam
     uint64_t size_bytes = 0;
     ftp_visit_path(w, place, name, path);
     ftp_line_store(w->line, path, r, data, &reply);
+    w->is_stored = reply.is_asked && (reply.code < 400 || reply.code == 451); /* 451: it failed afterward. */
     if (!ftp_is_done(&reply) || !ftp_line_stands(w->line)) {
         ftp_visit_say(w, reply.is_asked ? BANK_DOUBT : BANK_FAILED, &reply, "cannot write a file in",
                       ftp_visit_dir(w, place));

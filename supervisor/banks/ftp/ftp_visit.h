@@ -20,6 +20,7 @@ struct ftp_visit {
     char drop[FTP_VISIT_PATH_SIZE];
     struct ftp_reply refusal; /* The last one that ftp_visit_say() reported. */
     bool is_rename_refused;   /* That reply was to RNFR or RNTO. */
+    bool is_stored;           /* A STOR may have made a file, which was not removed again. */
 };
 
 /* What a request leaves behind where nothing else is said: BANK_DOUBT, and the line may have ended. */

@@ -75,6 +75,7 @@ static bool create_new(struct making *m)
         status = create_once(m);
     }
     if (status == SFTP_OK) {
+        w->is_stored = true;
         return true;
     }
     /* An open that was refused has made nothing, whatever the reason. */
@@ -126,7 +127,7 @@ static void give_up(struct making *m, enum sftp_status status, const char *what,
     /* Once every write was acknowledged, a file under its final name may be delivered. */
     bool may_be_delivered = w->request->op == BANK_WRITE && !is_open;
     if (!may_be_delivered && pace_may_remove(w->request)) {
-        (void)sftp_remove(w->s, m->path);
+        w->is_stored = sftp_remove(w->s, m->path) != SFTP_OK;
     }
     if (status == SFTP_FAILURE) {
         sftp_visit_explain(w, place);

@@ -37,7 +37,12 @@ static enum probe_refusal execute(struct probe *p, struct bank_request *step)
     struct sftp_visit w = *x->visit;
     w.request = step;
     w.refusal = SFTP_OK;
+    w.is_stored = false;
     x->upload_step(&w);
+    p->is_stored = w.is_stored;
+    if (w.is_stored && w.refusal == SFTP_NO_SUCH_FILE) { /* It vanished when it was closed. */
+        step->answer = BANK_ABSENT;
+    }
     return refusal_of(&w);
 }
 
@@ -153,6 +158,7 @@ static bool can_flush(struct sftp_visit *w, const char *key, const char *dir)
 static bool begin_file(struct sftp_visit *w, const char *path, struct sftp_handle *h)
 {
     enum sftp_status status = sftp_create(w->s, path, BANK_FILE_MODE, h);
+    w->is_stored = status == SFTP_OK;
     if (status == SFTP_OK) {
         status = sftp_write(w->s, h, 0, span_str("1"));
         if (status != SFTP_OK) {
@@ -194,8 +200,8 @@ static bool renames_atomically(struct sftp_visit *w, const char *from, const cha
     if (!begin_file(w, from, &h)) {
         return false;
     }
-    bool is_moved = sftp_posix_rename(w->s, from, existing) == SFTP_OK &&
-                    sftp_write(w->s, &h, 1, span_str("2")) == SFTP_OK;
+    w->is_stored = sftp_posix_rename(w->s, from, existing) != SFTP_OK;
+    bool is_moved = !w->is_stored && sftp_write(w->s, &h, 1, span_str("2")) == SFTP_OK;
     is_moved = sftp_close(w->s, &h) == SFTP_OK && is_moved &&
                sftp_lstat(w->s, from, &found) == SFTP_NO_SUCH_FILE &&
                sftp_lstat(w->s, existing, &found) == SFTP_OK && found.size_bytes == 2;
@@ -203,20 +209,22 @@ static bool renames_atomically(struct sftp_visit *w, const char *from, const cha
                                      "file system. Ask the bank for a server that does");
 }
 
-static bool has_posix_names(struct sftp_visit *w)
+static bool has_posix_names(struct probe *p, struct sftp_visit *w)
 {
-    char name[BANK_NAME_SIZE];
+    char names[2][BANK_NAME_SIZE];
     char paths[2][SFTP_VISIT_PATH_SIZE];
     for (int i = 0; i < 2; i++) { /* These names are new, in case an earlier probe left its files. */
-        (void)snprintf(name, sizeof name, "%" PRIu64 "-%d-%.*s", tcp_now_ms(), i, BANK_NAME_SIZE - 40,
+        (void)snprintf(names[i], sizeof names[i], "%" PRIu64 "-%d-%.*s", tcp_now_ms(), i, BANK_NAME_SIZE - 40,
                        w->request->name);
-        sftp_visit_path(w, BANK_STAGING, name, paths[i]);
+        sftp_visit_path(w, BANK_STAGING, names[i], paths[i]);
     }
-    bool has_passed = creates_exclusively(w, paths[0]) && renames_atomically(w, paths[1], paths[0]);
-    (void)sftp_remove(w->s, paths[0]);
-    if (!has_passed) {
-        (void)sftp_remove(w->s, paths[1]);
+    bool has_passed = creates_exclusively(w, paths[0]);
+    const bool is_first_stored = w->is_stored;
+    if (has_passed && !renames_atomically(w, paths[1], paths[0])) {
+        has_passed = false;
+        probe_discard(p, names[1], w->is_stored);
     }
+    probe_discard(p, names[0], is_first_stored);
     return has_passed;
 }
 
@@ -252,6 +260,9 @@ static void probe_staged(struct probe *p, struct sftp_visit *w)
     char why[BANK_TEXT_SIZE];
     memcpy(why, r->text, sizeof why);
     r->found = BANK_CLASS_UNKNOWN;
+    if (!probe_may_write(p)) {
+        return;
+    }
     bool has_passed = probe_upload(p, is_full ? BANK_CLASS_FULL : BANK_CLASS_HOLD);
     if (!has_passed && is_full && p->refusal == PROBE_UNSUPPORTED) {
         is_full = false;
@@ -262,7 +273,7 @@ static void probe_staged(struct probe *p, struct sftp_visit *w)
         bank_found(r, BANK_CLASS_DIRECT, "this server does not support renames");
     } else if (has_passed && !is_full) {
         bank_found(r, BANK_CLASS_HOLD, why);
-    } else if (has_passed && has_posix_names(w)) {
+    } else if (has_passed && has_posix_names(p, w)) {
         bank_found(r, BANK_CLASS_FULL, "");
     }
 }

@@ -18,6 +18,7 @@ struct sftp_visit {
     char drop[PATH_SIZE_MAX + 1];
     unsigned seen_count;      /* LIST: names, whether they match or not. */
     enum sftp_status refusal; /* The last one that sftp_visit_say() reported. */
+    bool is_stored;           /* CREATE made a file, and did not remove it again. */
 };
 
 void sftp_visit_answer(struct bank_request *r, enum bank_answer a, const char *text);

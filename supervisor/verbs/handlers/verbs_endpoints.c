@@ -336,8 +336,12 @@ static struct endpoint_question *question_new(struct call *c, enum bank_op op,
         question_free(q);
         return NULL;
     }
-    q->request = (struct bank_request){
-        .op = op, .endpoint = &q->endpoint, .place = BANK_STAGING, .is_anew = true, .done = done};
+    q->request = (struct bank_request){.op = op,
+                                       .endpoint = &q->endpoint,
+                                       .place = BANK_STAGING,
+                                       .is_anew = true,
+                                       .is_manual = true,
+                                       .done = done};
     /* Of no shard, so that it is never that of a leader at work. */
     (void)snprintf(q->request.name, sizeof q->request.name, "%s-%s-%llu.probe", n->cluster, n->self->name,
                    (unsigned long long)loop_random(n->lanes[0].loop));
@@ -351,7 +355,7 @@ static void probed(struct bank_request *r)
     question_free(q);
 }
 
-/* A probe leaves nothing behind and says nothing of any file, so every node may ask for
+/* A probe says nothing of any ACH file, so every node may ask for
  * one at any time (I-8 is about files). */
 void verb_endpoints_probe(struct call *c, struct lane_slot *slot)
 {

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "proto/base/mem.h"
+#include "shard/ach/inbound/wrapping.h"
 #include "supervisor/banks/common/gpg.h"
 #include "supervisor/banks/common/unpack.h"
 #include "tests/support/gpg_home.h"
@@ -71,6 +72,25 @@ static const char signatures[] =
     "python3 -c \"import zipfile; z = zipfile.ZipFile('64.zip', 'w'); zipfile.ZIP64_LIMIT = 1;"
     " z.write('RET.ach'); z.close()\"\n";
 
+/* Several messages or archives in one file, and armor as transfers leave it. */
+static const char rows_and_forms[] =
+    "printf '101 OTHERS\\n9000002\\n' >2.ach\n"
+    "two() { n=$1; shift; g \"$@\" <RET.ach >1.$n; g \"$@\" <2.ach >2.$n; cat 1.$n 2.$n >two.$n; }\n"
+    "s='-u bank@ --sign'\n"
+    "two asc $s -r plain --encrypt --armor; two pgp $s -r plain --encrypt; two clear -u bank@ --clearsign\n"
+    "for a in zip zlib bzip2 none; do two $a.sig $s --compress-algo $a; done\n"
+    "python3 -m zipfile -c 2.zip 2.ach; cat stored.zip 2.zip >two.zip\n"
+    "(head -c -1 1.asc; printf '\\032\\357\\273\\277'; cat 2.asc) >tight.asc\n"
+    "(cat 1.pgp; head -c 99 /dev/zero; cat 2.asc) >mixed.pgp\n"
+    "h='$$ADD ID=X BID=Y'\n"
+    "for n in asc pgp; do (echo \"$h\"; cat 1.$n; echo \"$h\"; cat 2.$n; echo '$$END') >headers.$n; done\n"
+    "for c in UTF-16 UTF-16BE; do sed 's/$/\\r/' headers.asc | iconv -t $c >$c.asc; done\n"
+    "iconv -t IBM037 two.asc | tr '\\045' '\\025' >ebcdic.asc\n"
+    "cat 1.pgp 2.ach >tail.pgp\n"
+    "(cat 1.asc; g -r plain --encrypt --armor <2.ach) >half-signed.asc\n"
+    "(cat 1.asc; head -n 4 2.asc) >half.asc\n"
+    "cat 1.pgp cut.pgp >half.pgp\n";
+
 /* Keys of ours with a passphrase and without, one of somebody else, and files as banks make them. */
 static int set_up(void **state)
 {
@@ -100,6 +120,7 @@ static int set_up(void **state)
                  "g -r other --output other.pgp --encrypt RET.ach\n");
     gpg_home_run(home, much);
     gpg_home_run(home, signatures);
+    gpg_home_run(home, rows_and_forms);
     return 0;
 }
 
@@ -126,7 +147,7 @@ static void read_file(const char *name, struct bytes *out)
 }
 
 static struct endpoint_settings endpoint;
-static struct inbound_settings inbound;
+static struct inbound_settings inbound = {.unpacks = true};
 
 static void run(const char *name, const char *keys, struct bank_request *r, struct bytes *data)
 {
@@ -201,6 +222,9 @@ static void test_what_hinders(void **state)
         {"RET.pgp", "nowhere", "the key directory nowhere"},
         {"other.pgp", "keys", "cannot decrypt the file with the keys in keys: it is encrypted to key "},
         {"cut.pgp", "keys", "damaged or truncated"},
+        {"half.pgp", "keys", "damaged or truncated"},
+        {"half.asc", "keys", "damaged or truncated"},
+        {"UTF-16.asc", "", "no 'decrypt' setting with your keys"},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
@@ -210,6 +234,48 @@ static void test_what_hinders(void **state)
         if (r.answer != BANK_FAILED || strstr(r.text, rows[i].part) == NULL || r.content.n > 0) {
             fail_msg("%s: %s", rows[i].file, r.text);
         }
+        bytes_release(&data);
+    }
+}
+
+static void test_nothing_behind_the_first_message_is_lost(void **state)
+{
+    static const char *const files[] = {"two.asc",      "two.pgp",       "two.clear",    "two.zip.sig",
+                                        "two.zlib.sig", "two.bzip2.sig", "two.none.sig", "two.zip",
+                                        "tight.asc",    "mixed.pgp",     "headers.asc",  "headers.pgp",
+                                        "UTF-16.asc",   "UTF-16BE.asc",  "ebcdic.asc",   "tail.pgp"};
+    (void)state;
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        struct bytes data = BYTES_NONE, found = BYTES_NONE;
+        struct bank_request r;
+        struct bank_member m;
+        run(files[i], "keys", &r, &data);
+        for (struct span rest = span_bytes(&r.content); bank_member_next(&rest, &m);) {
+            bytes_printf(&found, "(" SPAN_FMT ")", SPAN_ARG(m.data));
+        }
+        if (!span_is(span_bytes(&found), "(" SMALL ")(101 OTHERS\n9000002\n)")) {
+            fail_msg("%s: %s " SPAN_FMT, files[i], r.text, SPAN_ARG(span_bytes(&found)));
+        }
+        bytes_release(&found);
+        bytes_release(&r.content);
+        bytes_release(&data);
+    }
+}
+
+static void test_an_archive_needs_its_setting(void **state)
+{
+    static const char *const files[] = {"RET.zip", "RET.ach.gz", "RET.asc"};
+    (void)state;
+    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+        struct bytes data = BYTES_NONE;
+        struct bank_request r;
+        bool is_encrypted = i == 2; /* An archive inside a message is always opened. */
+        inbound.unpacks = false;
+        run(files[i], "keys", &r, &data);
+        inbound.unpacks = true;
+        assert_int_equal(r.answer, is_encrypted ? BANK_OK : BANK_FAILED);
+        assert_true(is_encrypted || strstr(r.text, "lacks 'unpack: true'") != NULL);
+        bytes_release(&r.content);
         bytes_release(&data);
     }
 }
@@ -246,6 +312,10 @@ static void test_signed_by(void **state)
         {"RET.pgp", "bank.print", false, "is not signed"},
         {"literal.pgp", "bank.print", false, "is not signed"},
         {"mixed.zip", "bank.print", false, "is not signed"},
+        {"half-signed.asc", "bank.print", false, "is not signed"},
+        {"tail.pgp", "bank.print", false, "is not signed"},
+        {"two.asc", "bank.print", false, NULL},
+        {"two.none.sig", "bank.print", false, NULL},
         {"stranger.pgp", "bank.print", false, "is not in the decrypt directory"},
         {"stranger-only.pgp", "bank.print", false, "is not in the decrypt directory"},
         {"unlisted.pgp", "bank.print", false, "is not in signed_by"},
@@ -262,7 +332,7 @@ static void test_signed_by(void **state)
         inbound = (struct inbound_settings){
             .signed_by = &signer, .signed_by_count = 1, .has_legacy_keys = rows[i].is_legacy};
         run(rows[i].file, "keys", &r, &data);
-        inbound = (struct inbound_settings){.signed_by_count = 0};
+        inbound = (struct inbound_settings){.unpacks = true};
         bool is_right = rows[i].part == NULL ? r.answer == BANK_OK && r.content.n > 0
                                              : r.answer == BANK_FAILED && r.content.n == 0 &&
                                                    strstr(r.text, rows[i].part) != NULL;
@@ -320,12 +390,14 @@ static void test_what_is_encrypted(void **state)
         {"-----BEGIN PGP PUBLIC KEY BLOCK-----", false},
         {"101 091000019 1221052782611231305A", false},
         {"\357\273\277File Name: with a byte order mark", false},
+        {"\303\211tat du fichier: accept\303\251", false},
+        {"\301\303\310\100\331\305\327\326\331\343 is ACH REPORT in EBCDIC", false},
         {"\211PNG, a letterhead with all its parts", false},
         {"\320\317\021\340 a spreadsheet as they were", false},
     };
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (bank_is_message(span_str(rows[i].text)) != rows[i].is_message) {
+        if ((wrapping_of(span_str(rows[i].text)) != WRAPPING_NONE) != rows[i].is_message) {
             fail_msg("%s", rows[i].text);
         }
     }
@@ -354,6 +426,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_what_comes_out),
         cmocka_unit_test(test_what_hinders),
+        cmocka_unit_test(test_nothing_behind_the_first_message_is_lost),
+        cmocka_unit_test(test_an_archive_needs_its_setting),
         cmocka_unit_test(test_padding_behind_partial_lengths),
         cmocka_unit_test(test_signed_by),
         cmocka_unit_test(test_encrypting_to_a_legacy_key),
