@@ -34,6 +34,11 @@ def row(c, aba, name):
     return next(f for f in c.ask("inbound", "list", aba)["inbound"] if f["name"] == name)
 
 
+def has_struck(bank, fault):
+    with open(os.path.join(bank.dir, "hits"), encoding="ascii") as f:
+        return str(fault) in f.read().split()
+
+
 def retry(c, name):
     """Retries a file of shard A if it has failed, and returns its state before that."""
     found = row(c, A, name)
@@ -48,7 +53,8 @@ def test_a_read_once_mailbox_and_odd_entries():
         banks = {aba: Bank(c, aba) for aba in (A, B)}
         mailbox, odd = outbox(banks[A]), outbox(banks[B])
         with open(os.path.join(banks[A].dir, "faults.json"), "w", encoding="ascii") as f:
-            json.dump({"faults": [{"on": "close", "name": "/outbox/", "do": "extract"}]}, f)
+            json.dump({"faults": [{"on": "close", "name": "/outbox/", "do": "extract"},
+                                  {"on": "read", "name": "/outbox/half", "do": "nothing"}]}, f)
         script = os.path.join(os.path.dirname(os.path.abspath(__file__)), "fault_sftp.py")
         ssh, ftp = sshd.Sshd(c, sftp=f"/usr/bin/python3 {script} {banks[A].dir}"), Vsftpd(c)
         os.makedirs(os.path.join(c.dir, "secrets"), mode=0o700)
@@ -77,8 +83,9 @@ def test_a_read_once_mailbox_and_odd_entries():
 
         until("the whole files are closed", lambda: sorted(os.listdir(mailbox)) == ["half", "x" * 200])
         same(c.run("inbound", "get", A, row(c, A, "large")["id"]).stdout, large.decode(), "the large file")
-        check(states(c, A)["Return 12-28 %C3%A9.txt"] in ("stored", "done"), "any name is taken")
+        until("any name is taken", lambda: states(c, A)["Return 12-28 %C3%A9.txt"] == "done")
         until("the long name is reported", lambda: [n for n, state in states(c, A).items() if n[0] == "x" and state == "failed"])
+        until("the incomplete file is read", lambda: has_struck(banks[A], 1))
         os.remove(os.path.join(mailbox, "half"))
         until("the incomplete file is reported", lambda: states(c, A)["half"] == "failed")
         same(len(c.run("inbound", "get", A, row(c, A, "half")["id"]).stdout), 190, "what arrived of it")

@@ -3,10 +3,6 @@
 
 #include <string.h>
 
-#include <zlib.h>
-
-#include "proto/base/limits.h"
-
 enum {
     TAG_SESSION_KEY = 1,
     TAG_SIGNATURE,
@@ -85,21 +81,6 @@ static bool read_packet(struct span message, size_t at, struct packet *out)
     return true;
 }
 
-/* Return the size of the deflate stream that data begins with, or the size of data if it is damaged or too large. */
-static size_t deflated_size(struct span data, int window_bits)
-{
-    uint8_t ignored[4096];
-    z_stream z = {.next_in = (Bytef *)(uintptr_t)data.p, .avail_in = (uInt)data.n};
-    int status = inflateInit2(&z, window_bits);
-    while (status == Z_OK && z.total_out <= 2ul * INBOUND_SIZE_MAX_BYTES) {
-        z.next_out = ignored;
-        z.avail_out = sizeof ignored;
-        status = inflate(&z, Z_NO_FLUSH);
-    }
-    (void)inflateEnd(&z);
-    return status == Z_STREAM_END ? data.n - z.avail_in : data.n;
-}
-
 /* A bzip2 stream is not decoded. It is taken to end where another such packet begins. */
 static size_t bzip2_size(struct span data)
 {
@@ -114,14 +95,14 @@ static size_t bzip2_size(struct span data)
 }
 
 /* GnuPG writes a message that is only signed as one compressed packet without a length. */
-static size_t open_compressed_size(struct span packet)
+static size_t open_compressed_size(struct span packet, pgp_deflated_size *deflated_size)
 {
     const struct span stream = span_of(packet.p + 2, packet.n - 2);
     switch (packet.p[1]) {
     case COMPRESSED_ZIP:
-        return 2 + deflated_size(stream, -MAX_WBITS);
+        return 2 + deflated_size(stream, false);
     case COMPRESSED_ZLIB:
-        return 2 + deflated_size(stream, MAX_WBITS);
+        return 2 + deflated_size(stream, true);
     case COMPRESSED_BZIP2:
         return 2 + bzip2_size(stream);
     default:
@@ -130,7 +111,7 @@ static size_t open_compressed_size(struct span packet)
 }
 
 /* A message has one data packet, followed by a signature for each one-pass packet before it (section 10.3). */
-size_t pgp_message_size(struct span data)
+size_t pgp_message_size(struct span data, pgp_deflated_size *deflated_size)
 {
     struct packet packet;
     size_t at = 0;
@@ -141,7 +122,7 @@ size_t pgp_message_size(struct span data)
             return data.n;
         }
         if (data.p[at] == OPEN_COMPRESSED && data.n - at > 2) {
-            packet.end = at + open_compressed_size(span_of(data.p + at, data.n - at));
+            packet.end = at + open_compressed_size(span_of(data.p + at, data.n - at), deflated_size);
         }
         signatures_count += packet.tag == TAG_ONE_PASS ? 1 : 0;
         signatures_count -= has_data && packet.tag == TAG_SIGNATURE ? 1 : 0;

@@ -8,8 +8,11 @@
 
 #include "proto/base/bytes.h"
 
+/* Return the size of the deflate stream that data begins with, or the size of data if it is damaged or too large. */
+typedef size_t pgp_deflated_size(struct span data, bool has_zlib_header);
+
 /* Return the size of the binary message that data begins with. If it has no end, return the size of data. */
-size_t pgp_message_size(struct span data);
+size_t pgp_message_size(struct span data, pgp_deflated_size *deflated_size);
 
 /* Return the size of the armored or cleartext signed message that text begins with. If it has no end, return the size
  * of text. */

@@ -70,6 +70,20 @@ static bool inflate_all(struct unpacking *u, struct span data, struct bytes *out
            fail(u, "the archive is damaged or truncated. Ask the bank to resend it");
 }
 
+static size_t deflated_size(struct span data, bool has_zlib_header)
+{
+    uint8_t ignored[4096];
+    z_stream z = {.next_in = (Bytef *)(uintptr_t)data.p, .avail_in = (uInt)data.n};
+    int status = inflateInit2(&z, has_zlib_header ? MAX_WBITS : -MAX_WBITS);
+    while (status == Z_OK && z.total_out <= 2ul * INBOUND_SIZE_MAX_BYTES) {
+        z.next_out = ignored;
+        z.avail_out = sizeof ignored;
+        status = inflate(&z, Z_NO_FLUSH);
+    }
+    (void)inflateEnd(&z);
+    return status == Z_STREAM_END ? data.n - z.avail_in : data.n;
+}
+
 static bool take_gzip(struct unpacking *u, const char *name, struct span data, unsigned steps)
 {
     struct bytes out = BYTES_NONE;
@@ -213,7 +227,7 @@ static bool take_wrapped(struct unpacking *u, const char *name, struct span data
         return take_gzip(u, name, data, steps + 1);
     }
     size_t size = is_archive                 ? zip_size(data)
-                  : wrapping == WRAPPING_PGP ? pgp_message_size(data)
+                  : wrapping == WRAPPING_PGP ? pgp_message_size(data, deflated_size)
                                              : pgp_armor_size(data);
     const struct span first = span_of(data.p, size);
     const struct span rest = span_of(data.p + size, data.n - size);

@@ -1,5 +1,5 @@
-/* Files of the bank's that are encrypted for us, or archives (gzip, zip). The only part of the program that knows
- * libzip. With signed_by, every file that comes out lay inside a message that the bank has signed.
+/* Files of the bank's that are encrypted for us, or archives (gzip, zip). The only part of the program that knows zlib
+ * and libzip. With signed_by, every file that comes out lay inside a message that the bank has signed.
  *
  * A file may hold several messages or archives in a row, and all of them are read.
  * Archives may be in an encrypted file, and the other way round. What comes out is no larger than INBOUND_SIZE_MAX_BYTES,

@@ -9,7 +9,7 @@
 #include "proto/base/mem.h"
 
 #define ED25519_SIZE 32u
-#define SCALAR_SIZE_MAX 67u /* Of P-521, with a zero in front. */
+#define P521_SCALAR_SIZE 67u /* With a zero in front. */
 
 static void wipe(gnutls_datum_t *d)
 {
@@ -128,7 +128,7 @@ static bool export_key(gnutls_x509_privkey_t key, gnutls_datum_t *pem)
     gnutls_ecc_curve_t curve = GNUTLS_ECC_CURVE_INVALID;
     gnutls_datum_t x = {NULL, 0}, y = {NULL, 0}, k = {NULL, 0};
     struct blob public_part = {.n = 0}, secret = {.n = 0};
-    bool ok = gnutls_x509_privkey_export_ecc_raw(key, &curve, &x, &y, &k) >= 0 && k.size <= SCALAR_SIZE_MAX;
+    bool ok = gnutls_x509_privkey_export_ecc_raw(key, &curve, &x, &y, &k) >= 0 && k.size <= P521_SCALAR_SIZE;
     if (ok && curve == GNUTLS_ECC_CURVE_ED25519) {
         ok = describe_ed25519(&x, &k, &public_part, &secret);
     } else if (ok) {
