@@ -613,6 +613,7 @@ CHECK_STATIC(RESTORE_TERMS / 2 > TERM_AHEAD_MAX, "the lives of a group do not he
 #define FTP_WAITING_MAX 8                 /* Commands without an answer; a library sends one or two. */
 #define FTP_PATH_SIZE_MAX 2304            /* Where the server puts the user, a directory and a file name. */
 #define FTP_LINE_SIZE_MAX 1024            /* Of a listing; longer names are none of ours. */
+#define FTP_LISTING_TRIES 4               /* Of a directory that other clients fill and empty meanwhile. */
 #define FTP_LISTING_MAX_BYTES (16u << 20) /* Of one directory. */
 #define SFTP_IDLE_TRUST_MS 1000 /* One that was used within this time is not asked first whether it stands. */
 #define SFTP_TEXT_SIZE 128      /* Of what a server said, shown to people. */

@@ -13,6 +13,7 @@ blind       Everything in /in is hidden.
 status4     A missing name gets the general failure status.
 noread      Files cannot be read.
 nomkdir     Directories cannot be created.
+raced       Someone else creates each directory first.
 noremove    Files cannot be removed.
 
 It prints each file that it creates in /in or removes from there.
@@ -103,6 +104,8 @@ class Files(asyncssh.SFTPServer):
 
     def mkdir(self, path, attrs):
         self.refuse_if("nomkdir")
+        if "raced" in self.habits:
+            os.makedirs(self.map_path(path), exist_ok=True)
         return super().mkdir(path, attrs)
 
     def posix_rename(self, old, new):

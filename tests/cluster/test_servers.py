@@ -195,6 +195,7 @@ def test_asyncssh_and_habits():
     no_flush = {"dir_fsync": '"off"'}
     rows = [
         ("plain", {}, "hold"),
+        ("raced", no_flush, "full"),
         ("plain-unflushed", no_flush, "full"),
         ("plain-folder", {**ONE_FOLDER, **no_flush}, "full"),
         ("late", no_flush, "full"),

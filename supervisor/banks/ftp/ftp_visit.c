@@ -121,18 +121,23 @@ static bool details_part(void *arg, struct span part)
     return d->size_bytes <= FTP_LISTING_MAX_BYTES;
 }
 
-/* Return true if a complete LIST shows no file, and only then set replies. */
-static bool is_empty(struct ftp_visit *w, const char *dir, struct ftp_reply replies[static 2])
+enum listing { LISTING_FAILED, LISTING_EMPTY, LISTING_HAS_FILES };
+
+/* Find out by LIST whether a directory has files. Set replies only if it has none. */
+static enum listing list_details(struct ftp_visit *w, const char *dir, struct ftp_reply replies[static 2])
 {
     struct details d = {.lines = {.take = details_take, .arg = &d, .has_details = true}};
     struct ftp_reply got[2];
     ftp_line_details(w->line, dir, details_part, &d, got);
     ftp_names_end(&d.lines);
-    if (!ftp_is_done(&got[0]) || !ftp_is_done(&got[1]) || !ftp_line_stands(w->line) || d.has_file) {
-        return false;
+    if (!ftp_is_done(&got[0]) || !ftp_is_done(&got[1]) || !ftp_line_stands(w->line)) {
+        return LISTING_FAILED;
+    }
+    if (d.has_file) {
+        return LISTING_HAS_FILES;
     }
     memcpy(replies, got, sizeof got);
-    return true;
+    return LISTING_EMPTY;
 }
 
 /* The codes 450 and 550 also mean "forbidden", so LIST must confirm that the directory is empty. A refused
@@ -141,12 +146,16 @@ void ftp_visit_names(struct ftp_visit *w, const char *dir, ftp_take *take, void 
                      struct ftp_reply replies[static 2])
 {
     replies[0] = replies[1] = (struct ftp_reply){.code = 0};
-    if (ftp_line_has_listed_details(w->line) && (is_empty(w, dir, replies) || !ftp_visit_again(w))) {
+    if (ftp_line_has_listed_details(w->line) &&
+        (list_details(w, dir, replies) == LISTING_EMPTY || !ftp_visit_again(w))) {
         return;
     }
-    ftp_line_names(w->line, dir, take, arg, replies);
-    if ((replies[1].code == 450 || replies[1].code == 550) && ftp_visit_again(w)) {
-        (void)is_empty(w, dir, replies);
+    for (unsigned i = 0; i < FTP_LISTING_TRIES; i++) { /* A file may arrive between the two commands. */
+        ftp_line_names(w->line, dir, take, arg, replies);
+        bool is_refused = replies[1].code == 450 || replies[1].code == 550;
+        if (!is_refused || !ftp_visit_again(w) || list_details(w, dir, replies) != LISTING_HAS_FILES) {
+            return;
+        }
     }
 }
 
@@ -242,6 +251,10 @@ bool ftp_visit_staging(struct ftp_visit *w)
     }
     if (reply.code != 0) {
         reply = ftp_visit_ask_path(w, "MKD", w->staging);
+    }
+    if (reply.code >= 400) { /* Another node may have just created it. */
+        struct ftp_reply again = ftp_visit_ask_path(w, "CWD", w->staging);
+        reply = ftp_is_done(&again) ? again : reply;
     }
     if (!ftp_is_done(&reply)) {
         ftp_visit_say(w, BANK_FAILED, &reply, "cannot create staging_dir", w->staging);

@@ -143,11 +143,18 @@ bool sftp_visit_make_staging(struct sftp_visit *w)
         return false;
     }
     enum sftp_status status = sftp_mkdir(w->s, w->staging, 0700);
-    if (status != SFTP_OK) {
-        sftp_visit_say(w, status == SFTP_FAILURE ? BANK_FAILED : sftp_visit_answer_for(status), status,
-                       "cannot create staging_dir", w->staging);
+    if (status == SFTP_OK) {
+        return true;
     }
-    return status == SFTP_OK;
+    sftp_visit_say(w, status == SFTP_FAILURE ? BANK_FAILED : sftp_visit_answer_for(status), status,
+                   "cannot create staging_dir", w->staging);
+    struct sftp_attrs found;
+    if (status == SFTP_BROKEN || sftp_stat(w->s, w->staging, &found) != SFTP_OK) {
+        return false;
+    }
+    w->refusal = SFTP_OK; /* Another node has just created it. */
+    sftp_visit_answer(w->request, BANK_DOUBT, "");
+    return true;
 }
 
 /* The general refusal to a write is mostly one thing, which the server can be asked about. */
