@@ -118,7 +118,7 @@ class Inetutils(threading.Thread):
 
 def for_each(work, items):
     """The results of work(item). Most of its time goes to waiting, so several run at once."""
-    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+    with concurrent.futures.ThreadPoolExecutor(10) as pool:
         return list(pool.map(work, items))
 
 
@@ -194,6 +194,7 @@ def test_inetutils():
 def test_asyncssh_and_habits():
     no_flush = {"dir_fsync": '"off"'}
     rows = [
+        ("take-folder", ONE_FOLDER, "To upload without staging, set rename: none"),
         ("plain", {}, "hold"),
         ("raced", no_flush, "full"),
         ("plain-unflushed", no_flush, "full"),
@@ -212,7 +213,6 @@ def test_asyncssh_and_habits():
         ("blind", {}, "set rename: none and write_only: true"),
         ("status4", {"rename": "none"}, "set rename: none and write_only: true"),
         ("nomkdir", {}, "with a temp_suffix that the bank ignores, or set rename: none"),
-        ("take-folder", ONE_FOLDER, "To upload without staging, set rename: none"),
     ]
     with new_cluster() as c:
         site = Site(c)
