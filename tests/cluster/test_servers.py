@@ -122,6 +122,17 @@ def for_each(work, items):
         return list(pool.map(work, items))
 
 
+def configure(c, endpoints):
+    """Applies the endpoints, and waits until every node has them, because each node probes by its own copy."""
+    c.apply(sshd.settings(endpoints))
+
+    def is_known_everywhere():
+        done = c.cli("endpoints", "show", f"bank-{next(iter(endpoints))}", "-o", "json")
+        return done.returncode == 0 and all("requests" in node for node in json.loads(done.stdout)["nodes"])
+
+    until("every node has the endpoints", is_known_everywhere)
+
+
 def probe(c, aba, case):
     is_usable = case.expected in ("full", "hold", "direct")
     done = c.cli("endpoints", "probe", f"bank-{aba}", "-o", "json")
@@ -139,8 +150,7 @@ def try_all(c, cases):
     by_aba = {routing_number(i): case for i, case in enumerate(cases)}
     c.start()
     c.run("upgrade", "finalize")
-    c.apply(sshd.settings({aba: "{" + ", ".join(f"{k}: {v}" for k, v in case.keys.items()) + "}"
-                           for aba, case in by_aba.items()}))
+    configure(c, {aba: "{" + ", ".join(f"{k}: {v}" for k, v in case.keys.items()) + "}" for aba, case in by_aba.items()})
 
     def send(aba):
         if not probe(c, aba, by_aba[aba]):
@@ -248,8 +258,8 @@ def test_pkcs8_keys():
             subprocess.run(["/usr/bin/python3", "-W", "ignore", "-c", public, *files], cwd=server.dir, stdout=f, check=True)
         names = {routing_number(i): name for i, name in enumerate(files)}
         c.start()
-        c.apply(sshd.settings({aba: server.endpoint(Bank(c, aba), key=name, passphrase="phrase" if name == "locked" else None)
-                               for aba, name in names.items()}))
+        configure(c, {aba: server.endpoint(Bank(c, aba), key=name, passphrase="phrase" if name == "locked" else None)
+                      for aba, name in names.items()})
         for_each(lambda aba: probe(c, aba, Case(names[aba], None, None, "full")), names)
 
 
