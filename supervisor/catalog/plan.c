@@ -134,6 +134,25 @@ static void warn_of_clear(struct planner *p)
     }
 }
 
+/* A file that is written under its final name is never read back, because that could take it out of a read-once
+ * mailbox. For a directory, hash is the default, so nobody has asked for it. */
+static void warn_of_read_back(struct planner *p)
+{
+    for (size_t i = 0; i < p->wanted->endpoints_count; i++) {
+        const struct endpoint_settings *e = &p->wanted->endpoints[i];
+        bool is_asked =
+            e->confirm == CONFIRM_READBACK || (e->confirm == CONFIRM_HASH && e->kind != ENDPOINT_DIRECTORY);
+        if (e->rename == RENAME_NONE && is_asked) {
+            catalog_warn(p->out, p->a,
+                         arena_printf(p->a,
+                                      "endpoint " SPAN_FMT
+                                      ": with rename: none, the bank has a file as soon as it is "
+                                      "written, so the file is not read back. Set confirm: size",
+                                      SPAN_ARG(e->name)));
+        }
+    }
+}
+
 /* --- Shards ----------------------------------------------------------------------------- */
 
 static void count_replicas(struct planner *p, const struct shard_settings *s)
@@ -578,9 +597,6 @@ enum sg_err catalog_plan(const struct catalog_model *m, const struct cluster_set
                        newer, LEVEL_CATALOG, m->level.level);
         return SG_INVALID;
     }
-    if (catalog_check_read_back(m, wanted, why, why_size) != SG_OK) {
-        return SG_INVALID;
-    }
     warn_of_clear(&p);
     warn_of_retention(&p);
     merge_endpoints(&p);
@@ -599,6 +615,7 @@ enum sg_err catalog_plan(const struct catalog_model *m, const struct cluster_set
     for (size_t i = 0; i < wanted->calendars_count; i++) {
         warn_of_no_window(&p, &wanted->calendars[i]);
     }
+    warn_of_read_back(&p);
     catalog_warn_of_impact(m, &p.merged, a, out);
     err = catalog_check(m->level.level, &p.merged, m->nodes, m->nodes_count, why, why_size);
     return err == SG_OK ? catalog_check_template(m, &p.merged, a, out, why, why_size) : err;

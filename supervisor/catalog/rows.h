@@ -58,10 +58,6 @@ bool catalog_stops_uploads(const struct shard_settings *was, const struct shard_
  * model's shards and originators at the same indexes. */
 void catalog_warn_of_impact(const struct catalog_model *m, const struct cluster_settings *after,
                             struct arena *a, struct catalog_plan *out);
-/* Check that no endpoint newly asks to read back files that it writes directly. SG_INVALID: why. */
-MUST_USE enum sg_err catalog_check_read_back(const struct catalog_model *m,
-                                             const struct cluster_settings *wanted, char *why,
-                                             size_t why_size);
 /* Check that the catch-all can copy its template once the configuration is after. SG_INVALID: why. */
 MUST_USE enum sg_err catalog_check_template(const struct catalog_model *m,
                                             const struct cluster_settings *after, struct arena *a,

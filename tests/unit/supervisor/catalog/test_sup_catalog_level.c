@@ -99,7 +99,6 @@ static void sftp_waits_for_its_level(void **state)
 }
 
 #define SERVER "kind: ftp, host: 127.0.0.1, user: u, password: p, "
-#define DIRECT SERVER "drop_dir: /direct, staging_dir: /unused, rename: none, "
 #define ONE_FOLDER SERVER "drop_dir: /in, staging_dir: /in"
 
 static void drop_boxes_wait_for_their_level(void **state)
@@ -111,11 +110,6 @@ static void drop_boxes_wait_for_their_level(void **state)
         {"endpoints:\n  a: {" SERVER "drop_dir: /in, staging_dir: /st, rename: none, write_only: true}\n",
          {"write_only needs format version 3", NULL}},
         {"endpoints:\n  a: {" ONE_FOLDER ", temp_suffix: .tmp}\n", {"must not be the drop_dir", NULL}},
-        {"endpoints:\n  a: {" DIRECT "confirm: hash}\n",
-         {NULL, "cannot be read back first. Set confirm: size"}},
-        {"endpoints:\n  a: {" DIRECT "confirm: readback}\n", {NULL, "cannot be read back first"}},
-        {"endpoints:\n  a: {kind: directory, drop_dir: /in, staging_dir: /st, rename: none}\n", {NULL, NULL}},
-        {"endpoints:\n  old: {" DIRECT "confirm: hash, settle: 5s}\n", {NULL, NULL}},
         {"endpoints:\n  a: {" ONE_FOLDER "}\n", {"must not be the drop_dir", "set temp_suffix"}},
         {"endpoints:\n  a: {" ONE_FOLDER ", temp_suffix: .tmp}\n  b: {" ONE_FOLDER ", temp_suffix: .tmp}\n",
          {"must not be the drop_dir", NULL}},
@@ -130,15 +124,39 @@ static void drop_boxes_wait_for_their_level(void **state)
     for (r->level = 1; r->level < LEVEL_DROP_BOXES;) {
         assert_int_equal(apply_one(r, level_change(r, r->level + 1, level_program(r->level + 1))), SG_OK);
         r->level++;
-        if (r->level < LEVEL_DROP_BOXES) {
-            catalog_rig_applied(r, "endpoints:\n  old: {" DIRECT "confirm: hash}\n");
-        }
         for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
             struct catalog_plan plan;
             const char *refusal = rows[i].refusals[r->level - 2];
             assert_int_equal(catalog_rig_plan(r, rows[i].yaml, &plan), refusal == NULL ? SG_OK : SG_INVALID);
             assert_true(refusal == NULL || strstr(r->why, refusal) != NULL);
         }
+    }
+    catalog_rig_free(r);
+}
+
+static void a_direct_upload_is_not_read_back(void **state)
+{
+    static const struct {
+        const char *yaml;
+        size_t warnings_count;
+    } rows[] = {
+        {"endpoints:\n  a: {" SERVER "drop_dir: /in, staging_dir: /st, rename: none, confirm: hash}\n", 1},
+        {"endpoints:\n  a: {" SERVER "drop_dir: /in, staging_dir: /st, rename: none, confirm: readback}\n",
+         1},
+        {"endpoints:\n  a: {" SERVER "drop_dir: /in, staging_dir: /st, confirm: hash}\n", 0},
+        {"endpoints:\n  a: {kind: directory, drop_dir: /in, staging_dir: /st, rename: none}\n", 0},
+    };
+    struct catalog_rig *r = catalog_rig_new(3);
+    (void)state;
+    r->level = 2;
+    assert_int_equal(apply_one(r, level_change(r, 2, level_program(2))), SG_OK);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct catalog_plan plan;
+        char text[200];
+        assert_int_equal(catalog_rig_plan(r, rows[i].yaml, &plan), SG_OK);
+        assert_int_equal(plan.warnings_count, rows[i].warnings_count);
+        assert_true(plan.warnings_count == 0 ||
+                    strstr(span_cstr(plan.warnings[0], text, sizeof text), "not read back") != NULL);
     }
     catalog_rig_free(r);
 }
@@ -163,6 +181,7 @@ int main(void)
         cmocka_unit_test(a_level_moves_by_the_log_and_never_back),
         cmocka_unit_test(sftp_waits_for_its_level),
         cmocka_unit_test(drop_boxes_wait_for_their_level),
+        cmocka_unit_test(a_direct_upload_is_not_read_back),
         cmocka_unit_test(stops_at_a_level_to_come),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
