@@ -176,11 +176,9 @@ set_tests_properties(model_upload PROPERTIES LABELS "model;quick" TIMEOUT 300)
 add_test(NAME alerts COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/alerts/test_alerts.py)
 set_tests_properties(alerts PROPERTIES LABELS "check;quick")
 
-# Bugs as patches: here only that each still applies, and that one of them is found.
+# Bugs as patches: here only that each still applies. scripts/nightly runs them.
 add_test(NAME mutants_apply COMMAND ${CMAKE_SOURCE_DIR}/scripts/mutants --check)
 set_tests_properties(mutants_apply PROPERTIES LABELS "check;quick")
-add_test(NAME mutants COMMAND nice -n 10 ${CMAKE_SOURCE_DIR}/scripts/mutants applied-separately)
-set_tests_properties(mutants PROPERTIES LABELS mutants TIMEOUT 1200)
 
 # The checks are tests, too, but for clang's build, which is for the night: tidy tells what clang warns of.
 # tidy takes longest of all processors, so it begins early. What builds is nice to the others.

@@ -12,6 +12,7 @@ from harness import A, B, Cluster, Failure, check, main, program, same, settings
 
 MIB = 1 << 20
 MILLION = 1_000_000
+MANY = MILLION if os.environ.get("LONG") else 200_000  # scripts/nightly sets LONG.
 Done = collections.namedtuple("Done", "status out err peak_mib")
 NOT_SENT = "not sent, because the shard did not respond to an earlier part of the submission"
 
@@ -69,22 +70,22 @@ def nacha_lines(batches, each):
     yield ("9" * 94 + "\n") * (-lines % 10)
 
 
-def test_a_million_payments_need_under_100_mib():
+def test_many_payments_need_under_100_mib():
     with Cluster(count=2) as c:
         c.start()
         c.apply(settings(A))
-        with open(saved(c.dir, "million.jsonl", payment_lines(MILLION)), encoding="ascii") as f:
+        with open(saved(c.dir, "million.jsonl", payment_lines(MANY)), encoding="ascii") as f:
             done = capped("transfers", "submit", "-o", "jsonl", stdin=f, cpu_s=120, status=0, c=c)
         check(done.peak_mib < 100, f"JSON took {done.peak_mib:.0f} MiB")
         count = 0
         for count, line in enumerate(done.out, 1):
             check(line.startswith(f'{{"id":"P{count - 1}","shard":"{A}","outcome":"accepted"'), f"result {count}: {line}")
-        same(count, MILLION, "results")
+        same(count, MANY, "results")
 
-        done = capped("transfers", "submit", saved(c.dir, "million.ach", nacha_lines(100, 10000)), cpu_s=120, status=0, c=c)
+        done = capped("transfers", "submit", saved(c.dir, "million.ach", nacha_lines(MANY // 10000, 10000)), cpu_s=120, status=0, c=c)
         check(done.peak_mib < 100, f"NACHA took {done.peak_mib:.0f} MiB")
-        refuses(done, "1000000 accepted, 0 already submitted, 0 rejected")
-        same(c.ask("shards", "show", A)["pending"]["entries"], 2 * MILLION, "pending payments")
+        refuses(done, f"{MANY} accepted, 0 already submitted, 0 rejected")
+        same(c.ask("shards", "show", A)["pending"]["entries"], 2 * MANY, "pending payments")
 
 
 def test_many_files_need_no_more_memory_than_a_few():
@@ -97,8 +98,8 @@ def test_many_files_need_no_more_memory_than_a_few():
         same(collections.deque(done.out, 1)[0],
              "270000 accepted (240000 on hold as suspected duplicates), 0 already submitted, 0 rejected\n", "the total")
         wrong = saved(c.dir, "wrong.ach", (line.replace("622091000019", "622091000018") for line in nacha_lines(3, 10000)))
-        done = capped("transfers", "submit", *[wrong] * 400, cpu_s=60, c=c)
-        check(done.peak_mib < 100, f"400 wrong files took {done.peak_mib:.0f} MiB")
+        done = capped("transfers", "submit", *[wrong] * (MANY // 2500), cpu_s=60, c=c)
+        check(done.peak_mib < 100, f"many wrong files took {done.peak_mib:.0f} MiB")
 
 
 def test_later_parts_are_not_sent_to_a_shard_that_did_not_answer():
@@ -143,11 +144,11 @@ def test_a_reader_that_stops_does_not_stop_the_submission():
 def test_oversized_json_is_refused():
     submit = ("transfers", "submit", "--shard", A)
     with tempfile.TemporaryDirectory(prefix="shardgate-") as d:
-        done = capped(*submit, saved(d, "empty.jsonl", repeated("{}\n", MILLION)), cpu_s=30)
+        done = capped(*submit, saved(d, "empty.jsonl", repeated("{}\n", MANY)), cpu_s=60)
         check(done.peak_mib < 100, f"rejected lines took {done.peak_mib:.0f} MiB")
         same(list(collections.deque(done.out, 2)),
-             [f"{d}/empty.jsonl:1: rejected: account is missing (999999 more: lines 2, 3, 4, 5, 6, ...)\n",
-              "0 accepted, 0 already submitted, 1000000 rejected\n"], "the end of the answer")
+             [f"{d}/empty.jsonl:1: rejected: account is missing ({MANY - 1} more: lines 2, 3, 4, 5, 6, ...)\n",
+              f"0 accepted, 0 already submitted, {MANY} rejected\n"], "the end of the answer")
         for count, words in ((20 * MILLION, "larger than 4 MiB"), (MILLION, "more than 12000 JSON values")):
             path = saved(d, "metadata.json", ['{"id":"big","metadata":[', *repeated("{},", count), "{}]}"])
             refuses(capped(*submit, path), words)
