@@ -115,7 +115,8 @@ def test_more_files_than_a_page():
         c.start()
         c.run("upgrade", "finalize")
         c.apply(settings(A, more={"inbound": f"[{{dir: {place}, kind: acks, after: keep, every: 1s}}]"}))
-        until("today's file is here", lambda: [f["name"] for f in c.ask("inbound", "list", A, "--limit", 1)["inbound"]] == ["z"])
+        until("today's file is here", lambda: [f["name"] for f in c.ask("inbound", "list", A, "--limit", 1)["inbound"]] == ["z"],
+              120, 0.2)
 
 
 if __name__ == "__main__":

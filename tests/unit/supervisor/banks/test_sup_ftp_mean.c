@@ -287,7 +287,9 @@ static void test_tricks(void **state)
             strstr(q.text, "sesame") != NULL) {
             fail_msg("%s: %s \"%s\"", rows[i].what, bank_answer_name(q.answer), q.text);
         }
-        assert_in_range(tcp_now_ms() - begun_ms, 0, 9000);
+        if (rows[i].trick != LISTS_FOR_EVER) { /* A limit of bytes ends that one, and not a timeout. */
+            assert_in_range(tcp_now_ms() - begun_ms, 0, 9000);
+        }
         rig_release(&r);
     }
 }

@@ -48,7 +48,9 @@ static void count(struct end *e, unsigned *what, const struct pipe *pipe, size_t
 {
     (void)pthread_mutex_lock(&e->lock);
     ++*what;
-    e->last = what == &e->downs ? e->last : pipe->id;
+    if (what != &e->downs) {
+        e->last = pipe->id;
+    }
     e->bytes += bytes;
     (void)pthread_cond_broadcast(&e->changed);
     (void)pthread_mutex_unlock(&e->lock);

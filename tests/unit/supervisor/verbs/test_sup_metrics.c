@@ -63,7 +63,8 @@ static void test_each_figure_stands_together(void **state)
             assert_true(count > 0);
             assert_true(span_eq(known[count - 1], family_of(line)));
         } else {
-            assert_true(memcmp(line.p, "# TYPE ", 7) == 0 || (span_is(line, "# EOF") && text.n == 0));
+            assert_true((line.n > 7 && memcmp(line.p, "# TYPE ", 7) == 0) ||
+                        (span_is(line, "# EOF") && text.n == 0));
         }
     }
     assert_true(count > 20);
