@@ -243,7 +243,13 @@ void http_gateway_close(struct http_visit *v)
     struct span body = span_bytes(&v->x->body);
     struct closing *c = arena_alloc(&v->arena, sizeof *c);
     json_t *o = json_loadb((const char *)body.p, body.n, 0, NULL);
-    const json_t *names = json_object_get(o, "shardNames");
+    const json_t *names = NULL;
+    const char *key;
+    json_t *value;
+    json_object_foreach(o, key, value) /* achgateway matches keys in any case, and the last one wins. */
+    {
+        names = strcasecmp(key, "shardNames") == 0 ? value : names;
+    }
     size_t count = json_array_size(names);
 
     c->results = json_object();

@@ -403,7 +403,7 @@ static const struct {
      "{\"files\":[{\"Filename\":\"f1.ach\",\"Path\":\"mergable/ND-live/"
      "f1.ach\",\"ModTime\":\"2026-11-23T10:00:"
      "00.000Z\"}],\"SourceHostname\":\"n1\"}"},
-    {"a cut-off", "PUT /trigger-cutoff", FORM, "{\"shardNames\":[\"ND-live\",\"SD-live\"]}", 200,
+    {"a cut-off", "PUT /trigger-cutoff", FORM, "{\"ShardNames\":[\"ND-live\",\"SD-live\"]}", 200,
      "{\"shards\":{\"ND-live\":null,\"SD-live\":null}}"},
     {"of a shard that is none", "PUT /trigger-cutoff", FORM, "{\"shardNames\":[\"ND-live\",\"x\"]}", 400,
      "\"x\":\"unknown shard x\""},
