@@ -159,7 +159,7 @@ def test_files_that_an_operator_holds():
         c.run("windows", "close", A)
         until("the file waits", lambda: [row["file"] for row in show(c)["waiting"]] == [1])
         text = screen(c)
-        has_line(text, r"1 +sealed +\$0\.00 +\$1,250\.00 .* an operator paused its upload, which waits until the hold is released")
+        has_line(text, r"1 +sealed +\$0\.00 +\$1,250\.00 .* an operator paused its upload, .* released or expires")
         has_line(text, rf"shard .* {CLOCK}, in 1 hour \d+ minutes +the bank asked for it")
         c.run("shards", "release", A)
         c.wait_files(A, "uploaded")
